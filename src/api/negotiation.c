@@ -68,6 +68,7 @@ bool negotiation_choose_form(struct request *r)
     struct str accept = http_header(r->x, "Accept"), include = http_param(r->x, "includeObject");
     bool is_legacy = legacy_setting_is_enabled(r->api), watches = request_watches(r);
     unsigned limits = (watches ? ACCEPT_STREAM : 0) | (is_legacy ? 0 : ACCEPT_EXACT);
+    if (!watches && !r->route.name.p && !str_is(http_method(r->x), "POST")) limits |= ACCEPT_LIST;
     bool acceptable = accept_form(accept, include, limits, &r->form);
     r->form.without_legacy = r->form.kind == FORM_TABLE && !is_legacy;
     secret_read_choose_form(r, watches);

@@ -130,8 +130,12 @@ bool accept_form(struct str accept, struct str include_object, unsigned limits, 
         }
     }
     if (!text_rank && !binary_rank) return false;
-    /* Protobuf is converted from JSON, which is cheap enough for metadata but not for whole objects. */
-    form = !text_rank || (prefers_protobuf && binary.kind == FORM_PARTIAL) ? binary : text;
+    /* Protobuf is converted from JSON, which is cheap enough for metadata but not for whole objects. A list
+     * that turns out to be large can change to JSON only if the client accepts the same form in it. */
+    bool can_fall_back =
+        !(limits & ACCEPT_LIST) || (!text.yaml && form_id(text) == form_id(binary));
+    bool is_cheap = binary.kind == FORM_PARTIAL && can_fall_back;
+    form = !text_rank || (prefers_protobuf && is_cheap) ? binary : text;
     form.prefers_protobuf =
         prefers_protobuf && text_rank && !text.yaml && form_id(text) == form_id(form);
     if (form.kind == FORM_TABLE && str_is(include_object, "None")) form.include = INCLUDE_NONE;

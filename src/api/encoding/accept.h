@@ -39,6 +39,7 @@ enum accept_limit {
     ACCEPT_STREAM = 1, /* The response is a watch, which cannot be served as YAML. */
     ACCEPT_EXACT =
         2, /* A range with incomplete or unknown values in its parameters matches nothing. */
+    ACCEPT_LIST = 4, /* The response is a list, which may be too large for protobuf. */
 };
 /* Chooses the response format. `limits` is a mask of enum accept_limit. Returns false if the client accepts no
  * supported format, which calls for a 406. A missing header accepts everything. */

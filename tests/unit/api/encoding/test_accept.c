@@ -58,6 +58,19 @@ static void protobuf_is_only_for_clients_that_accept_nothing_else(void **state)
     assert_true(accept_plain(STR("application/vnd.kubernetes.protobuf")));
 }
 
+static void a_list_of_metadata_is_protobuf_only_if_it_can_become_json(void **state)
+{
+    (void)state;
+#define METADATA ";as=PartialObjectMetadataList;v=v1;g=meta.k8s.io,application/json"
+    struct form f;
+    assert_true(accept_form(STR("application/vnd.kubernetes.protobuf" METADATA), (struct str){0},
+                            ACCEPT_LIST, &f));
+    assert_true(!f.protobuf && f.kind == FORM_OBJECT);
+    assert_true(accept_form(STR("application/vnd.kubernetes.protobuf" METADATA METADATA),
+                            (struct str){0}, ACCEPT_LIST, &f));
+    assert_true(f.protobuf && f.prefers_protobuf && f.kind == FORM_PARTIAL);
+}
+
 static void yaml_is_served_but_not_for_watches(void **state)
 {
     (void)state;
@@ -160,6 +173,7 @@ int main(void)
         cmocka_unit_test(kubectl_gets_tables),
         cmocka_unit_test(protobuf_first_falls_back_to_json),
         cmocka_unit_test(protobuf_is_only_for_clients_that_accept_nothing_else),
+        cmocka_unit_test(a_list_of_metadata_is_protobuf_only_if_it_can_become_json),
         cmocka_unit_test(yaml_is_served_but_not_for_watches),
         cmocka_unit_test(unsupported_forms_are_not_acceptable),
         cmocka_unit_test(the_heaviest_and_most_specific_range_wins),
