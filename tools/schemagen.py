@@ -419,8 +419,9 @@ class Schema:
                 row.fail(f"unknown name check {row['name']!r}")
             row["bits"] = self.verb_bits(row)
             row["keeps"] = set(filter(None, row["keeps"].split(",")))
-            if row["keeps"] - {"generation", "changes", "annotations", "status"}:
-                row.fail(f"keeps may list generation, changes, annotations and status, not {sorted(row['keeps'])}")
+            if row["keeps"] - {"generation", "changes", "annotations", "hidden", "status"}:
+                row.fail("keeps may list generation, changes, annotations, hidden and status, "
+                         f"not {sorted(row['keeps'])}")
             row["put"] = set(filter(None, row["put"].split(",")))
             if row["put"] - {"creates", "versioned"}:
                 row.fail(f"put may list creates and versioned, not {sorted(row['put'])}")
@@ -676,6 +677,7 @@ class Writer:
                 f".has_generation = {c_bool('generation' in kind['keeps'])}, "
                 f".counts_changes = {c_bool('changes' in kind['keeps'])}, "
                 f".annotations_bump_generation = {c_bool('annotations' in kind['keeps'])}, "
+                f".hides_generation = {c_bool('hidden' in kind['keeps'])}, "
                 f".has_status = {c_bool('status' in kind['keeps'])}, "
                 f".put_creates = {c_bool('creates' in kind['put'])}, "
                 f".put_versioned = {c_bool('versioned' in kind['put'])}, "

@@ -118,11 +118,14 @@ static inline bool object_has_grace(const struct object *o)
  *
  * Kinds that had no generation in older versions (counts_changes) store the number of changes instead, so that an old
  * log still folds to the same state. A deletion request counts as a change, but the fold stores it only if the count is
- * already nonzero, so it is added here otherwise. */
+ * already nonzero, so it is added here otherwise. For a CRD, the fold counts it but Kubernetes does not. */
 static inline uint32_t object_generation(const struct object *o)
 {
-    if (!o->id->kind->counts_changes || o->source_version) return o->generation;
-    return 1 + o->generation + (o->deleted_s && !o->generation);
+    const struct kind *kind = o->id->kind;
+    if (o->source_version) return o->generation;
+    if (kind->counts_changes) return 1 + o->generation + (o->deleted_s && !o->generation);
+    if (kind->hides_generation) return 0;
+    return o->generation - (o->deleted_s && o->generation > 1 && kind == kind_crd);
 }
 
 /* Returns the metadata.resourceVersion that clients see. */

@@ -101,6 +101,19 @@ static bool version_differs(const struct actor *a, const struct doc *new)
     return a->kind->custom && !doc_same_at(a->object->body, new, "apiVersion");
 }
 
+/* In Kubernetes, a PriorityClass stays at generation 1, and a CSIDriver has none until its spec first changes. */
+static bool starts_generation(const struct actor *a, const struct doc *new, bool spec_differs)
+{
+    const struct kind *kind = a->kind;
+    if (spec_differs && (kind->has_generation || kind->counts_changes))
+        return kind != kind_priorityclass;
+    if (spec_differs) return strcmp(kind->key, "csidrivers.storage.k8s.io") == 0;
+    const char *path = kind->annotations_bump_generation ? "metadata.annotations"
+                       : kind == kind_endpointslice      ? "metadata.labels"
+                                                         : NULL;
+    return path && !mp_same(doc_path(a->object->body, path), doc_path(new, path));
+}
+
 void object_decide_body(const struct actor *a, struct doc *body, struct decision *out)
 {
     const struct object *o = a->object;
@@ -112,10 +125,7 @@ void object_decide_body(const struct actor *a, struct doc *body, struct decision
     }
     struct event *e = decision_event(out, a, EVENT_UPDATED);
     e->body = body;
-    spec |=
-        a->kind->annotations_bump_generation &&
-        !mp_same(doc_path(o->body, "metadata.annotations"), doc_path(body, "metadata.annotations"));
-    e->bumps_generation = (a->kind->has_generation || a->kind->counts_changes) && spec;
+    e->bumps_generation = starts_generation(a, body, spec);
     decide_removal(a, body, out);
 }
 

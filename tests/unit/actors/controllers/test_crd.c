@@ -181,7 +181,8 @@ static void a_definition_of_a_built_in_kind_is_removed_without_its_objects(void 
     fixture_delete(s, kind_crd, kind_trustbundle->key);
     fixture_advance(s, 500);
     assert_null(fixture_get(s, kind_crd, kind_trustbundle->key));
-    assert_int_equal(object_generation(fixture_get(s, kind_trustbundle, "x")), 1);
+    assert_int_equal(fixture_get(s, kind_trustbundle, "x")->generation, 1);
+    assert_int_equal(object_generation(fixture_get(s, kind_trustbundle, "x")), 0);
     fixture_close(s);
 }
 

@@ -76,7 +76,7 @@ static const struct write_case {
      .list = CRD_LIST,
      .before = {{"POST", "", CRD}},
      .write = {"DELETE", "/xs.a.io", NULL},
-     .seen = {{"MODIFIED", {{"metadata.generation", "2"}}}}},
+     .seen = {{"MODIFIED", {{"metadata.generation", "1"}}}}},
     {.name = "an eviction, whose condition Kubernetes writes first",
      .list = POD_LIST,
      .before = {{"POST", "", POD}},
