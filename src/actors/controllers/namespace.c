@@ -225,9 +225,11 @@ static void write_status(struct reconciler *r, struct work_item *item, struct de
 {
     if (!d->pass.reports) return;
     d->next_status_ms = r->queue.now_ms + STATUS_EVERY_MS;
-    const char *refused = d->refused ? d->refused : namespace_sweep_obstacle(&d->sweep);
-    struct doc *status =
-        namespace_conditions(&d->pass.leftovers, ns, refused, controller_wall_s(r->system));
+    const struct error *obstacle = namespace_sweep_obstacle(&d->sweep);
+    const char *undiscovered = obstacle && obstacle->code == E_NOTFOUND ? obstacle->text : NULL;
+    const char *refused = d->refused || !obstacle || undiscovered ? d->refused : obstacle->text;
+    struct doc *status = namespace_conditions(&d->pass.leftovers, ns, undiscovered, refused,
+                                              controller_wall_s(r->system));
     mem_free(d->refused);
     d->refused = NULL;
     if (!status) return;

@@ -86,8 +86,8 @@ static void put_finalizers(struct leftovers *l, struct buf *out)
                    l->finalizers[i].objects);
 }
 
-struct doc *namespace_conditions(struct leftovers *l, const struct object *ns, const char *refused,
-                                 int64_t now_s)
+struct doc *namespace_conditions(struct leftovers *l, const struct object *ns,
+                                 const char *undiscovered, const char *refused, int64_t now_s)
 {
     static const struct namespace_condition discovery = {"NamespaceDeletionDiscoveryFailure",
                                                          "DiscoveryFailed", "ResourcesDiscovered",
@@ -104,14 +104,16 @@ struct doc *namespace_conditions(struct leftovers *l, const struct object *ns, c
     static const struct namespace_condition finalizers = {
         "NamespaceFinalizersRemaining", "SomeFinalizersRemain", "ContentHasNoFinalizers",
         "All content-preserving finalizers finished"};
-    buf_auto struct buf failed = BUF_INIT, left = BUF_INIT, kept = BUF_INIT;
+    buf_auto struct buf unknown = BUF_INIT, failed = BUF_INIT, left = BUF_INIT, kept = BUF_INIT;
     const struct buf none = BUF_INIT;
+    if (undiscovered)
+        buf_printf(&unknown, "Discovery failed for some groups, 1 failing: %s", undiscovered);
     if (refused)
         buf_printf(&failed, "Failed to delete all resource types, 1 remaining: %s", refused);
     put_resources(l, &left);
     put_finalizers(l, &kept);
     struct doc *status = doc_ref(status_doc(ns->status));
-    status = set_condition(status, &discovery, &none, now_s);
+    status = set_condition(status, &discovery, &unknown, now_s);
     status = set_condition(status, &versions, &none, now_s);
     status = set_condition(status, &content, &failed, now_s);
     status = set_condition(status, &remaining, &left, now_s);

@@ -22,7 +22,7 @@ struct leftovers {
 void leftovers_add(struct leftovers *l, const struct object *o);
 void leftovers_clear(struct leftovers *l);
 
-/* Returns a new reference to the namespace's status with updated conditions, or NULL if nothing changes. `refused` is
- * the reason why an object could not be deleted, or NULL. */
-struct doc *namespace_conditions(struct leftovers *l, const struct object *ns, const char *refused,
-                                 int64_t now_s);
+/* Returns a new reference to the namespace's status with updated conditions, or NULL if nothing changes. The two texts
+ * say why an aggregated API could not be discovered and why an object could not be deleted. Either may be NULL. */
+struct doc *namespace_conditions(struct leftovers *l, const struct object *ns,
+                                 const char *undiscovered, const char *refused, int64_t now_s);

@@ -53,21 +53,28 @@ static void round_continue(struct sweep_round *r)
         r->all->active--;
 }
 
-static void round_fail(struct sweep_round *r, const struct object *service, const char *why)
+/* `code` is as in namespace_sweep_obstacle. */
+static void round_fail(struct sweep_round *r, const struct object *service, int code,
+                       const char *why)
 {
     r->failed = true;
-    error_set(&r->obstacle, E_BUSY, "%s: %s; repair or delete this APIService", service->id->name,
+    error_set(&r->obstacle, code, "%s: %s; repair or delete this APIService", service->id->name,
               why);
 }
 
 static void sweeps_begin_queued(struct namespace_sweeps *all);
 
-static void round_answered(struct api_call *c)
+static void round_end_call(struct api_call *c, int code)
 {
     struct sweep_round *r = c->data;
-    if (c->err.code && c->status != 404) round_fail(r, c->service, c->err.text);
+    if (c->err.code && c->status != 404) round_fail(r, c->service, code, c->err.text);
     round_continue(r);
     sweeps_begin_queued(r->all);
+}
+
+static void round_answered(struct api_call *c)
+{
+    round_end_call(c, E_BUSY);
 }
 
 static void round_listed(struct api_call *c)
@@ -112,7 +119,7 @@ static void round_discovered(struct api_call *c)
         round_add_call(r, list, round_listed);
         count++;
     }
-    round_answered(c);
+    round_end_call(c, E_NOTFOUND);
 }
 
 static void round_begin(struct sweep_round *r)
@@ -124,7 +131,7 @@ static void round_begin(struct sweep_round *r)
         if (api_service_is_available(service))
             round_add_call(r, api_call_new(service, r->user, ""), round_discovered);
         else
-            round_fail(r, service, "its server is not available");
+            round_fail(r, service, E_NOTFOUND, "its server is not available");
     }
     r->all->active++;
     round_continue(r);
@@ -167,11 +174,11 @@ bool namespace_sweep_is_done(struct namespace_sweep *s, struct namespace_sweeps 
     return round_has_ended(r) && !r->obstacle.code;
 }
 
-const char *namespace_sweep_obstacle(const struct namespace_sweep *s)
+const struct error *namespace_sweep_obstacle(const struct namespace_sweep *s)
 {
     if (!s->round) return NULL;
     const struct error *known = round_has_ended(s->round) ? &s->round->obstacle : &s->round->before;
-    return known->code ? known->text : NULL;
+    return known->code ? known : NULL;
 }
 
 void namespace_sweep_free(struct namespace_sweep *s)

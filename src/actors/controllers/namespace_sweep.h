@@ -10,6 +10,7 @@
 #pragma once
 
 #include "actors/system/system.h"
+#include "base/error.h"
 #include "base/list.h"
 
 /* Limits the number of active sweeps. The others wait in FIFO order, so that namespaces which cannot be emptied do not
@@ -27,6 +28,7 @@ struct namespace_sweep {
  * is due, and the caller must call it again later. */
 bool namespace_sweep_is_done(struct namespace_sweep *s, struct namespace_sweeps *all,
                              struct system *system, istr ns, istr user, uint64_t now_ms);
-/* Returns a message that says what blocks the removal of the namespace, or NULL if nothing is known to block it. */
-const char *namespace_sweep_obstacle(const struct namespace_sweep *s);
+/* Returns what blocks the removal of the namespace, or NULL if nothing is known to block it. The code is E_NOTFOUND if
+ * a server's resources could not be discovered, and otherwise E_BUSY. */
+const struct error *namespace_sweep_obstacle(const struct namespace_sweep *s);
 void namespace_sweep_free(struct namespace_sweep *s);

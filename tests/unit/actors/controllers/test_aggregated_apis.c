@@ -158,7 +158,7 @@ static void a_namespace_stays_until_the_servers_have_nothing_in_it(void **state)
     answer(s, "GET", API, NULL);
     fixture_advance(s, 6000);
     struct mp held = status_condition(fixture_get(s, kind_namespace, "shop")->status,
-                                      "NamespaceDeletionContentFailure");
+                                      "NamespaceDeletionDiscoveryFailure");
     assert_true(str_ends(mp_str(mp_get(held, "message")),
                          "v1.ex.com: connection refused; repair or delete this APIService"));
     answer(s, "GET", API, RESOURCES);
