@@ -17,9 +17,11 @@ static struct device_share share_of(struct mp quantity)
 
 static bool share_round_to_range(struct mp range, struct device_share *share)
 {
-    struct device_share min = share_of(mp_get(range, "min")),
-                        step = share_of(mp_get(range, "step"));
-    struct mp max = mp_get(range, "max");
+    struct device_share min = share_of(mp_get(range, "min"));
+    struct mp max = mp_get(range, "max"), given = mp_get(range, "step");
+    struct device_share step = {device_amount(given), mp_str(given)};
+    /* A negative step allows the same amounts as a positive one. */
+    if (step.amount < 0) step.amount = step.amount == INT64_MIN ? INT64_MAX : -step.amount;
     if (share->amount < min.amount) {
         *share = min;
     } else if (step.amount) {

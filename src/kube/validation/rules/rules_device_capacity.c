@@ -48,8 +48,8 @@ static void check_policy_step(struct checker *c, struct mp range, struct mp usua
     const struct mp step = mp_get(range, "step"), min = mp_get(range, "min");
     const struct mp on_steps[] = {usual, mp_get(range, "max")};
     int64_t size = device_amount(step), second;
-    if (size <= 0) {
-        check_invalid(c, POLICY_RANGE ".step", step, "must be greater than zero");
+    if (!size) {
+        check_invalid(c, POLICY_RANGE ".step", step, "must not be zero");
         return;
     }
     if (__builtin_add_overflow(device_amount(min), size, &second)) second = INT64_MAX;

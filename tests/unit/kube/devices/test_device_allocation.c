@@ -152,6 +152,17 @@ static void shares_may_be_fractions(void **state)
     take(f, MEMORY("300m"), "r=a");
 }
 
+static void a_negative_step_rounds_up_too(void **state)
+{
+    struct fixture *f = *state;
+    put_slice(f, "s",
+              LOCAL("{'name':'a','allowMultipleAllocations':true,'capacity':{'m':{'value':'9',"
+                    "'requestPolicy':{'default':'1','validRange':{'min':'1','step':'-3'}}}}}"));
+    take(f, MEMORY("2"), "r=a");
+    struct mp result = mp_at(mp_path(doc_mp(&f->allocations[0]), "devices.results"), 0);
+    assert_doc(mp_get(result, "consumedCapacity"), "{'m':'4'}");
+}
+
 static void the_taint_of_a_rule_can_be_tolerated(void **state)
 {
     struct fixture *f = *state;
@@ -324,6 +335,7 @@ int main(void)
         FIXTURE_TEST(selectors_see_what_they_see_in_kubernetes),
         FIXTURE_TEST(shares_are_rounded_up_by_the_policy),
         FIXTURE_TEST(shares_may_be_fractions),
+        FIXTURE_TEST(a_negative_step_rounds_up_too),
         FIXTURE_TEST(the_taint_of_a_rule_can_be_tolerated),
         FIXTURE_TEST(an_allocation_has_its_configuration_and_nodes),
         FIXTURE_TEST(devices_that_make_a_pod_wait_come_last),

@@ -101,7 +101,8 @@ static void a_request_policy_agrees_with_its_capacity(void **state)
         {"'default':'2','validRange':{'min':'2','max':'11'}", "max is larger than capacity"},
         {"'default':'3','validRange':{'min':'2','step':'2'}", "not a multiple of a given step"},
         {"'default':'2','validRange':{'min':'2','step':'9'}", "one step 11 is larger"},
-        {"'default':'2','validRange':{'min':'2','step':'0'}", "must be greater than zero"},
+        {"'default':'2','validRange':{'min':'2','step':'0'}", "must not be zero"},
+        {"'default':'4','validRange':{'min':'2','step':'-2'}", ""},
     };
     (void)state;
     for (size_t i = 0; i < 2 * COUNT_OF(cases); i++) {
