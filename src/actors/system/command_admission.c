@@ -8,12 +8,16 @@
  * A command that is waiting for a review blocks neither its actor nor the batch. If its object changes in the meantime,
  * admission starts over. A waiting command exists only in this master's memory, so after a change of leader a client's
  * command is sent to the new leader and admitted again. */
+#include "actors/objects/world/legacy.h"
 #include "actors/system/command_request.h"
 #include "actors/system/guarded_objects.h"
 #include "actors/system/system_internal.h"
 #include "base/mem.h"
 #include "kube/admission/webhook/exemptions.h"
 #include "proto/object/edit.h"
+
+#include <stddef.h>
+#include <string.h>
 
 enum { ROUNDS_MAX = 5 };
 
@@ -192,6 +196,23 @@ static void keep_decided_body(struct system *s, struct command *c, const struct 
     if (!c->dry_run) admission_reserve(s->admission, c, d);
 }
 
+/* Kubernetes validates a creation before it notices that the name is taken. Returns the object that the command would
+ * otherwise create, or NULL if the command is refused without a review. */
+static struct object *duplicate_object(struct system *s, const struct actor *a,
+                                       const struct command *c)
+{
+    if (legacy_behavior_is_enabled(legacy_holder(s->world))) return NULL;
+    const size_t name_size = actor_name(a).n + 1;
+    mem_auto struct actor *unused = mem_alloc(sizeof *a + name_size);
+    struct decision d = {0};
+    memcpy(unused, a, offsetof(struct actor, name) + name_size);
+    unused->object = NULL;
+    decide_command(s->world, unused, c, batch_time(s), &d);
+    struct object *o = d.result.http < 400 ? decision_last_version(s, unused, &d) : NULL;
+    decision_release(&d);
+    return o;
+}
+
 /* Fills in the review's old and new objects. For the validating phase, it also fixes the command's body and reserves
  * what the decision allocated (keep_decided_body). Returns false if there is nothing to review. If the command was
  * rejected, `d` holds the rejection. */
@@ -209,6 +230,9 @@ static bool admission_show(struct system *s, struct command *c, struct review *r
     struct command before_quotas = *command_as_admitted(c);
     before_quotas.skips_quotas = true;
     decide_command(s->world, a, &before_quotas, batch_time(s), d);
+    if (c->op == COMMAND_CREATE && a->object && !r->is_own && r->phase == REVIEW_VALIDATE)
+        r->next = duplicate_object(s, a, &before_quotas);
+    if (r->next) return true;
     if (d->result.http >= 400 || (r->is_own && !d->count)) return false;
     if (r->operation != RULE_DELETE && !r->document) r->next = decision_last_version(s, a, d);
     if (r->phase == REVIEW_VALIDATE) keep_decided_body(s, c, d);
@@ -300,7 +324,7 @@ bool command_stays_admitted(struct system *s, struct command *c, const struct de
 {
     const struct command_review *v = c->review;
     if (c->op != COMMAND_CREATE || !d->count || !(v->phases & REVIEW_VALIDATE) ||
-        doc_equal(d->events[0].body, v->admitted->body))
+        (v->admitted && doc_equal(d->events[0].body, v->admitted->body)))
         return true;
     if (admission_begin_again(c)) system_continue(s, c);
     return false;

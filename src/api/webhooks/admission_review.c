@@ -2,6 +2,7 @@
 
 #include "proto/codec/base64.h"
 #include "proto/codec/json.h"
+#include "proto/object/object_fields.h"
 #include "proto/record/record.h"
 
 #include <sodium.h>
@@ -37,15 +38,29 @@ static void put_kind(const struct subject *s, const struct kind_version *v, stru
                                   FIELD_TEXT("kind", k ? k->kind : s->kind->kind)));
 }
 
+static bool deletes_collection(const struct review *r)
+{
+    return mp_bool(doc_path(r->requester, "ofCollection"), false);
+}
+
 static void put_options(const struct review *r, struct buf *out)
 {
     const char *kind = r->operation == RULE_CREATE   ? "CreateOptions"
                        : r->operation == RULE_UPDATE ? "UpdateOptions"
                                                      : "DeleteOptions";
     if (r->operation == RULE_CONNECT) return;
+    const struct mp options = doc_path(r->requester, "options");
+    /* Kubernetes ties the deletion of a single namespace or CRD to the object that it has read. */
+    bool names_uid = r->operation == RULE_DELETE && r->old && !deletes_collection(r) &&
+                     (r->kind == kind_namespace || r->kind == kind_crd);
+    buf_auto struct buf tied = BUF_INIT;
+    if (names_uid)
+        record_write(&tied, FIELD_EDIT(NULL, mp_get(options, "preconditions"),
+                                       FIELD_UID("uid", &r->old->id->uid)));
     record_write(out, RECORD(FIELD_TEXT("kind", kind), FIELD_TEXT("apiVersion", "meta.k8s.io/v1"),
                              FIELD_IF(r->dry_run, FIELD_ARRAY("dryRun", FIELD_TEXT(NULL, "All"))),
-                             FIELD_OTHERS(doc_path(r->requester, "options"))));
+                             FIELD_IF(names_uid, FIELD_VALUE("preconditions", &tied)),
+                             FIELD_OTHERS(options)));
 }
 
 void admission_request_put(const struct subject *s, const struct kind_version *shown,
@@ -59,6 +74,8 @@ void admission_request_put(const struct subject *s, const struct kind_version *s
     struct record_field resource =
         FIELD_TEXT("resource", r->posts_bindings ? "bindings" : s->kind->resource);
     const char *subresource = r->posts_bindings ? NULL : r->subresource;
+    /* Only the name that is shown is empty, so a policy's resourceNames still protect each object of a collection. */
+    bool has_name = r->has_legacy_behavior || !deletes_collection(r);
     record_write(
         out,
         RECORD(FIELD_VALUE("kind", &kind),
@@ -67,7 +84,7 @@ void admission_request_put(const struct subject *s, const struct kind_version *s
                FIELD_NAMES("requestResource", s->used->group, s->used->version, resource),
                OMIT_EMPTY(FIELD_TEXT("subResource", subresource)),
                OMIT_EMPTY(FIELD_TEXT("requestSubResource", subresource)),
-               OMIT_EMPTY(FIELD_TEXT("name", subject_name(s))),
+               OMIT_EMPTY(FIELD_TEXT("name", has_name ? subject_name(s) : STR(""))),
                OMIT_EMPTY(FIELD_TEXT("namespace", r->kind == kind_namespace ? r->name : r->ns)),
                FIELD_TEXT("operation", rule_operation_name(r->operation)),
                FIELD_VALUE("userInfo", doc_path(r->requester, "user")),

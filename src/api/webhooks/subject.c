@@ -106,20 +106,57 @@ static void put_new_object(const struct review *r, struct mp doc, struct buf *ou
                                        FIELD_IF(r->generates_name, FIELD_REMOVED("name")))));
 }
 
+/* Appends the zero value of a type as Go serializes it, but without the fields that are null. */
+static void put_zero_value(const struct type *type, struct buf *out)
+{
+    record_list_auto struct record_list pairs = {0};
+    for (const struct field *f = type->fields; f < type->fields + type->field_count; f++) {
+        if (!f->always_present || f->shape == SHAPE_LIST || f->shape == SHAPE_MAP) continue;
+        buf_auto struct buf zero = BUF_INIT;
+        if (f->type)
+            put_zero_value(f->type, &zero);
+        else if (f->scalar == SCALAR_STRING)
+            mp_put_z(&zero, "");
+        else if (f->scalar == SCALAR_BOOL)
+            mp_put_bool(&zero, false);
+        else if (f->scalar == SCALAR_INT32 || f->scalar == SCALAR_INT64)
+            mp_put_uint(&zero, 0);
+        if (zero.len) record_list_add_pair(&pairs, str_of(f->name), FIELD_VALUE(NULL, &zero));
+    }
+    record_write(out, FIELD_MAP(NULL, FIELD_PAIRS(&pairs)));
+}
+
+/* The status of a CRD lists its storage version from the start. */
+static void put_empty_status(const struct subject *s, const struct type *type, struct mp doc,
+                             struct buf *out)
+{
+    buf_auto struct buf zero = BUF_INIT;
+    struct mp stored = {0};
+    put_zero_value(type, &zero);
+    for (struct mp_iter it = mp_items(mp_path(doc, "spec.versions"));
+         s->kind == kind_crd && mp_iter_next(&it);)
+        if (mp_bool(mp_get(it.value, "storage"), false)) stored = mp_get(it.value, "name");
+    record_write(out, RECORD(FIELD_ITEMS_OF(&zero),
+                             FIELD_IF(stored.type == MP_STR,
+                                      FIELD_ARRAY("storedVersions", FIELD_VALUE(NULL, stored)))));
+}
+
 /* Go serializes the metadata and status of a built-in kind even if they are empty, and JSON patches rely on that. */
 static void add_empty_parts(struct subject *s)
 {
     struct mp doc = mp_read_buf(&s->now);
     if (!s->now.len || (s->kind->custom && !s->own_kind)) return;
-    const struct type *type = subject_type(s, s->used);
+    const struct type *type = subject_type(s, s->own_kind ? s->used : &s->kind->versions[0]);
     if (!type) return;
     bool lacks_metadata = mp_get(doc, "metadata").type == MP_END;
-    bool lacks_status = mp_get(doc, "status").type == MP_END && type_field(type, STR("status"));
+    const struct field *field = type_field(type, STR("status"));
+    bool lacks_status = mp_get(doc, "status").type == MP_END && field && field->type;
     if (!lacks_metadata && !lacks_status) return;
-    buf_auto struct buf whole = BUF_INIT;
+    buf_auto struct buf whole = BUF_INIT, status = BUF_INIT;
+    if (lacks_status) put_empty_status(s, field->type, doc, &status);
     record_write(&whole,
                  FIELD_EDIT(NULL, doc, FIELD_IF(lacks_metadata, FIELD_MAP("metadata", FIELD_NONE)),
-                            FIELD_IF(lacks_status, FIELD_MAP("status", FIELD_NONE))));
+                            FIELD_IF(lacks_status, FIELD_VALUE("status", &status))));
     buf_clear(&s->now);
     if (s->own_kind)
         mp_put(&s->now, mp_read_buf(&whole));

@@ -4,6 +4,7 @@
 #include "api/server/legacy_setting.h"
 #include "api/server/reply.h"
 #include "proto/codec/json.h"
+#include "proto/object/edit.h"
 #include "proto/object/object_fields.h"
 
 static bool options_refuse(struct request *r, const char *field, bool unsupported, const char *why)
@@ -145,6 +146,8 @@ static void delete_describe(struct request *r, const struct delete_options *o,
                                     FIELD_IF(o->names_orphans,
                                              FIELD_BOOL("orphanDependents", !o->cascades))));
     admit_describe(r, mp_read_buf(&given));
+    if (!r->route.name.p)
+        r->requester = replace_field(r->requester, FIELD_BOOL("ofCollection", true));
 }
 
 struct command *delete_command(struct request *r, const struct delete_options *o, istr ns,

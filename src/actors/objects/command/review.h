@@ -29,8 +29,8 @@ struct review {
     istr ns;             /* The namespace, or NULL for a cluster-scoped object. */
     char *name;          /* The object's name. It is empty if the name has yet to be generated. */
     bool posts_bindings; /* The client used the resource "bindings" instead of "pods/binding". */
-    /* A map with the keys "user" (a UserInfo), "options" (for example, CreateOptions) and, if the request has a time
-     * limit, "timeoutMs". */
+    /* A map with the keys "user" (a UserInfo), "options" (for example, CreateOptions), "timeoutMs" if the request has a
+     * time limit, and "ofCollection" if it deletes a collection. */
     struct doc *requester;
     bool dry_run;
     struct object *old; /* A reference to the stored object, or NULL. */
