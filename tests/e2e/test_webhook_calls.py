@@ -83,6 +83,31 @@ class Calls(ClusterTest):
             self.assertIn('waiting for webhook "slow.example.com"', answer["message"])
             self.assertEqual(self.cluster.call("GET", f"{maps}/m")[0], 404)
 
+    def test_a_connection_that_fails_late_in_a_short_timeout_does_not_skip_the_webhook(self):
+        def hang_up(request):
+            threading.Event().wait(0.6)
+            raise ConnectionError
+        server = WebhookServer(self, late=hang_up)
+        path = self.register("Validating", server.webhook("late", failurePolicy="Ignore"))
+        self.addCleanup(self.cluster.call, "DELETE", path)
+        status, answer = self.cluster.call("POST", "/api/v1/namespaces/default/configmaps?timeout=2s", config_map("l"))
+        self.assertEqual(status, 504, answer)
+
+    def test_a_duplicate_is_reviewed_and_a_collection_has_no_name(self):
+        maps = "/api/v1/namespaces/default/configmaps"
+        twice = {"metadata": {"name": "twice", "labels": {"twice": "yes"}}}
+        server = WebhookServer(self, check=lambda r: {"allowed": not (r["object"] or {}).get("data")})
+        path = self.register("Validating", server.webhook("check", operations=["CREATE", "DELETE"],
+                                                          objectSelector={"matchLabels": {"twice": "yes"}}))
+        self.addCleanup(self.cluster.call, "DELETE", path)
+        for body, code in (twice, 201), (twice, 409), ({**twice, "data": {"a": "b"}}, 400):
+            status, answer = self.cluster.call("POST", maps, body)
+            self.assertEqual(status, code, answer)
+        self.assertEqual(self.cluster.call("DELETE", f"{maps}?labelSelector=twice")[0], 200)
+        seen = server.requests("check")
+        self.assertEqual([r.get("name") for r in seen], ["twice"] * 3 + [None])
+        self.assertEqual(seen[3]["oldObject"]["metadata"]["name"], "twice")
+
     def test_a_webhook_is_not_blamed_for_the_short_timeout_of_a_request(self):
         ended = threading.Event()
         server = WebhookServer(self, slow=lambda r: ended.wait() and {"allowed": True}, broken=lambda r: b"")

@@ -203,17 +203,21 @@ static void apply_response_patch(struct webhook *h, const struct buf *patch)
     v->subject.changed |= was;
 }
 
-/* Returns whether the request's time ended before the webhook's. */
+/* Returns whether the request's time ended before the webhook's. Each step of a connection gets only a share of the
+ * time that is left, and the first gets a quarter or more, so a later failure may also be due to the limit. */
 static bool was_cut_short(const struct webhook *h, const struct error *err)
 {
-    return err->code == E_TIMEOUT && h->is_hurried;
+    if (!h->is_hurried || !err->code) return false;
+    const uint64_t now_ms = uv_now(h->of->w->options.loop), end_ms = h->of->deadline_ms;
+    const uint64_t used_ms = (clock_now_us() - h->began_us) / 1000;
+    return err->code == E_TIMEOUT || (!h->call.status && now_ms + 3 * used_ms >= end_ms);
 }
 
-static void count_call(const struct webhook *h, const struct error *failure)
+static void count_call(const struct webhook *h, const struct error *failure, bool is_cut_short)
 {
     bool failed = failure->code != 0;
     /* Any client can ask for a timeout that no webhook meets, so such a call says nothing about the webhook. */
-    if (!was_cut_short(h, failure))
+    if (!is_cut_short)
         webhook_failures_note(h->of->w->webhook_clients.failures,
                               &(struct webhook_call_outcome){h->configuration_kind,
                                                              h->configuration, h->name, h->doc,
@@ -236,7 +240,8 @@ void webhook_apply_response(struct webhook *h, const struct error *err)
     bool may_patch = !is_check(h);
     const char *version = admission_review_version(mp_get(h->doc, "admissionReviewVersions"));
     unsigned changes = h->of->changes;
-    if (was_cut_short(h, err)) {
+    const bool is_cut_short = was_cut_short(h, err);
+    if (is_cut_short) {
         /* The failurePolicy is not applied, because that could admit the request unchecked. */
         result_refuse(&h->result, 504, "Timeout",
                       "the server was unable to return a response in the time allotted, because it "
@@ -259,7 +264,7 @@ void webhook_apply_response(struct webhook *h, const struct error *err)
         annotate_mutation(h, "mutation.webhook.admission.k8s.io/",
                           FIELD_BOOL("mutated", h->of->changes != changes));
     h->changes_seen = h->of->changes;
-    count_call(h, err->code ? err : &bad);
+    count_call(h, err->code ? err : &bad, is_cut_short);
     admission_answer_free(&answer);
     webhook_request_free(&h->call);
 }
@@ -315,7 +320,7 @@ int webhook_call(struct webhook *h)
         return 0;
     }
     apply_response_failure(h, "", &err);
-    count_call(h, &err);
+    count_call(h, &err, false);
     webhook_request_free(&h->call);
     return err.code;
 }
