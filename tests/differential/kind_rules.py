@@ -13,6 +13,8 @@ OBJECTS = ("oldObject", "object")
 ANNOTATION = "admitted"
 # These and the status may change between the validating phase and the answer.
 LATE_METADATA = ("uid", "resourceVersion", "creationTimestamp")
+# These kinds are answered with a new object that has only the status.
+ANSWERED_ANEW = ("SelfSubjectReview", "SelfSubjectRulesReview")
 
 
 def group_and_version(version: str) -> Json:
@@ -51,7 +53,8 @@ def broken_objects(step: Step, stored: Json, answer: Json) -> Iterator[str]:
     if step.operation not in ("CREATE", "UPDATE") or step.subresource or answer["body"].get("kind") == "Status":
         return
     validated, answered = map(without_late_fields, (review["object"], answer["body"]))
-    yield from unequal("the validated object and the answer", validated, answered)
+    if answered["kind"] not in ANSWERED_ANEW:
+        yield from unequal("the validated object and the answer", validated, answered)
     annotation = map_at(map_at(review["object"], "metadata"), "annotations").get(ANNOTATION)
     if step.is_mutated and annotation != step.name:
         yield f"the annotation of the mutating webhook is {annotation!r}"

@@ -2,6 +2,7 @@
  * answered in its status, and nothing is stored. The access reviews are in review_access.c. */
 #include "api/auth/endpoints/review.h"
 
+#include "actors/system/gate.h"
 #include "api/admission/admit.h"
 #include "api/auth/bearer.h"
 #include "api/auth/credentials/account_claims.h"
@@ -13,6 +14,7 @@
 #include "api/server/reply.h"
 #include "base/mem.h"
 #include "proto/object/edit.h"
+#include "proto/object/object_fields.h"
 #include "proto/record/record.h"
 
 struct posted_review {
@@ -31,7 +33,20 @@ void review_answer(struct request *r, const struct buf *status)
 {
     struct posted_review *v = r->state;
     buf_auto struct buf all = BUF_INIT;
-    edit_put(&all, mp_read_buf(&v->doc), "status", buf_str(status));
+    const char *kind = r->route.kind->kind;
+    const struct mp doc = mp_read_buf(&v->doc);
+    bool is_about_user = strcmp(kind, "SelfSubjectReview") == 0;
+    /* Kubernetes answers these two kinds with a new object, and the others with the one that was posted. */
+    if (is_about_user || strcmp(kind, "SelfSubjectRulesReview") == 0) {
+        struct record_field created =
+            FIELD_TIME("creationTimestamp", gate_wall_s(r->api->options.gate));
+        record_write(&all, RECORD(FIELD_COPY("kind", doc), FIELD_COPY("apiVersion", doc),
+                                  FIELD_MAP("metadata", FIELD_IF(is_about_user, created)),
+                                  FIELD_IF(!is_about_user, FIELD_MAP("spec", FIELD_NONE)),
+                                  FIELD_VALUE("status", status)));
+    } else {
+        edit_put(&all, doc, "status", buf_str(status));
+    }
     reply_doc(r, 201, mp_read_buf(&all));
 }
 

@@ -1,5 +1,6 @@
 #include "api/auth/endpoints/review.h"
 
+#include "api/server/legacy_setting.h"
 #include "api/server/reply.h"
 
 /* Describes an invalid field. `field` is NULL if all fields are valid. */
@@ -66,6 +67,17 @@ static struct invalid_field local_invalid_field(const struct request *r, struct 
     return access_invalid_field(spec, true);
 }
 
+static struct invalid_field metadata_invalid_field(const struct request *r, struct mp metadata)
+{
+    bool is_local = r->route.kind->namespaced;
+    for (struct mp_iter it = mp_items(metadata);
+         !legacy_setting_is_enabled(r->api) && mp_iter_next(&it);)
+        if (!str_is(it.key, "managedFields") && !(is_local && str_is(it.key, "namespace")))
+            return (struct invalid_field){
+                "metadata", is_local ? "must be empty except for namespace" : "must be empty"};
+    return (struct invalid_field){NULL, NULL};
+}
+
 static bool review_is_valid(struct request *r, struct invalid_field c)
 {
     buf_auto struct buf message = BUF_INIT;
@@ -91,6 +103,9 @@ bool review_check(struct request *r, struct mp doc)
                              "token is required for TokenReview in authentication");
     if (!strcmp(kind, "SelfSubjectRulesReview"))
         return !review_lacks(r, mp_str(mp_get(spec, "namespace")), "no namespace on request");
+    if (str_ends(str_of(kind), "AccessReview") &&
+        !review_is_valid(r, metadata_invalid_field(r, mp_get(doc, "metadata"))))
+        return false;
     if (!strcmp(kind, "SelfSubjectAccessReview"))
         return review_is_valid(r, access_invalid_field(spec, false));
     if (!strcmp(kind, "SubjectAccessReview"))
