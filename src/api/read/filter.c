@@ -1,5 +1,6 @@
 #include "api/read/filter.h"
 
+#include "api/server/legacy_setting.h"
 #include "api/server/placeholder_crd.h"
 #include "api/server/reply.h"
 #include "kube/crd/definition.h"
@@ -30,6 +31,11 @@ bool filter_parse(struct request *r, struct filter *out)
     if (rc == 0 && fields.n)
         rc = field_selector_parse(r->route.kind, definition_selectable(r->route.kind), fields,
                                   &f.fields, &err);
+    if (!rc && r->route.kind == kind_replicaset && !legacy_setting_is_enabled(r->api) &&
+        field_selector_uses(f.fields, "status.replicas"))
+        rc = error_set(&err, E_INVALID,
+                       "\"status.replicas\" is not a known field selector: only "
+                       "\"metadata.name\", \"metadata.namespace\"");
     if (rc) {
         filter_free(&f);
         reply_error(r, 400, NULL, "%s", err.text);

@@ -1,6 +1,7 @@
 /* Parses and validates the query parameters of a list or a watch. */
 #include "api/read/list.h"
 
+#include "api/server/legacy_setting.h"
 #include "api/server/reply.h"
 #include "proto/codec/json.h"
 
@@ -116,6 +117,14 @@ static bool list_parse_page(struct request *r, struct listing *l)
     return false;
 }
 
+/* Kubernetes sends the whole list for resourceVersion=0. Only JSON is streamed, so other encodings keep their pages. */
+static bool list_ignores_limit(struct request *r, const struct listing *l)
+{
+    bool streams = !r->form.yaml && (!r->form.protobuf || r->form.prefers_protobuf);
+    return l->moment == LIST_ANY && !l->token.revision && streams && !list_has_source_version(r) &&
+           !legacy_setting_is_enabled(r->api);
+}
+
 bool list_parse(struct request *r, struct listing *l)
 {
     int64_t limit, timeout;
@@ -125,6 +134,7 @@ bool list_parse(struct request *r, struct listing *l)
         return false;
     l->limit = limit > 0 ? (uint64_t)limit : 0; /* 0 means no limit, as in Kubernetes. */
     l->moment = list_moment(r, l);
+    if (list_ignores_limit(r, l)) l->limit = 0;
     if (l->moment != LIST_EXACT || !list_has_source_version(r)) return true;
     reply_error(r, 410, NULL, LIST_SOURCE_VERSION_MESSAGE);
     return false;

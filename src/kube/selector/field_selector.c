@@ -53,6 +53,12 @@ static const struct field_row field_rows[] = {
      .missing = "false"},
     {.kind = "pods", .field = "status.phase", .from = FROM_PHASE, .missing = "Pending"},
     {.kind = "pods", .field = "status.podIP", .from = FROM_STATUS, .path = "podIP", .missing = ""},
+    /* Kubernetes accepts this field, but its value is always empty. */
+    {.kind = "pods",
+     .field = "status.podIPs",
+     .from = FROM_STATUS,
+     .path = "podIPs",
+     .missing = ""},
     {.kind = "pods",
      .field = "status.nominatedNodeName",
      .from = FROM_STATUS,
@@ -427,6 +433,13 @@ bool field_selector_matches(const struct field_selector *s, const struct object 
     for (size_t i = 0; s && i < s->count; i++)
         if (field_term_matches(s, &s->terms[i], o) == s->terms[i].negated) return false;
     return true;
+}
+
+bool field_selector_uses(const struct field_selector *s, const char *field)
+{
+    for (size_t i = 0; s && i < s->count; i++)
+        if (strcmp(s->terms[i].row.field, field) == 0) return true;
+    return false;
 }
 
 struct str field_selector_required_value(const struct field_selector *s, const char *field)

@@ -24,6 +24,7 @@ void field_selector_use_defaults(struct field_selector *s, field_default_fn *fin
                                  const void *schema);
 /* A NULL selector matches everything. */
 bool field_selector_matches(const struct field_selector *s, const struct object *o);
+bool field_selector_uses(const struct field_selector *s, const char *field);
 /* Returns the value that an equality term of the selector requires for this field, which lets a list request use an
  * index. The result has p == NULL if there is no such term. */
 struct str field_selector_required_value(const struct field_selector *s, const char *field);
