@@ -70,6 +70,28 @@ static void write_warn_template(struct request *r, struct mp doc)
     causes_free(&causes);
 }
 
+static bool write_has_text(const struct buf *pem, const char *text)
+{
+    return pem->len && memmem(pem->data, pem->len, text, strlen(text));
+}
+
+/* Returns the words of Kubernetes for what is wrong with a key pair. `err` is from pki_check_pair. */
+static const char *write_explain_key_pair(const struct buf *certificate, const struct buf *key,
+                                          const struct error *err)
+{
+    static const char any[] = "-----BEGIN ", of_certificate[] = "-----BEGIN CERTIFICATE-----",
+                      of_key[] = "PRIVATE KEY-----";
+    if (!write_has_text(certificate, any))
+        return "failed to find any PEM data in certificate input";
+    if (!write_has_text(certificate, of_certificate) && write_has_text(certificate, of_key))
+        return "failed to find certificate PEM data in certificate input, but did find a private "
+               "key; PEM inputs may have been switched";
+    if (!write_has_text(key, any)) return "failed to find any PEM data in key input";
+    if (!write_has_text(key, of_key) && write_has_text(key, of_certificate))
+        return "found a certificate rather than a key in the PEM for the private key";
+    return err->code == E_DENIED ? "private key does not match public key" : err->text;
+}
+
 /* Warns about a TLS Secret with an invalid key pair, which would otherwise show only when a server loads it. */
 static void write_warn_key_pair(struct request *r, struct mp secret)
 {
@@ -78,11 +100,12 @@ static void write_warn_key_pair(struct request *r, struct mp secret)
     struct error err = {0};
     if (!mp_is(mp_get(secret, "type"), "kubernetes.io/tls")) return;
     if (!base64_decode(mp_str(mp_get(data, "tls.crt")), &certificate) ||
-        !base64_decode(mp_str(mp_get(data, "tls.key")), &key))
-        error_set(&err, E_INVALID, "tls.crt or tls.key is not valid base64");
-    else if (!pki_check_pair(buf_str(&certificate), buf_str(&key), &err))
+        !base64_decode(mp_str(mp_get(data, "tls.key")), &key)) {
+        reply_warn(r, STR("tls: tls.crt or tls.key is not valid base64"));
         return;
-    mem_auto char *text = mem_printf("tls: %s", err.text);
+    }
+    if (!pki_check_pair(buf_str(&certificate), buf_str(&key), &err)) return;
+    mem_auto char *text = mem_printf("tls: %s", write_explain_key_pair(&certificate, &key, &err));
     reply_warn(r, str_of(text));
 }
 

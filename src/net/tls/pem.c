@@ -158,7 +158,7 @@ int pki_check_pair(struct str certificate, struct str key, struct error *err)
         rc = error_set(err, E_INVALID, "there is no %s in PEM",
                        cert ? "private key without a password" : "certificate");
     else if (X509_check_private_key(cert, private_key) != 1)
-        rc = error_set(err, E_INVALID, "the private key does not match the certificate");
+        rc = error_set(err, E_DENIED, "the private key does not match the certificate");
     X509_free(cert);
     EVP_PKEY_free(private_key);
     BIO_free(key_in);

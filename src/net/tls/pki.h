@@ -38,7 +38,7 @@ bool pki_self_signed_needs_reissue(const char *cert_file, const char *const *nam
 bool pki_names_ip(const char *cert_file, const char *ip);
 
 /* Checks that two PEM texts hold a certificate and its matching private key. A chain may follow the certificate.
- * Returns 0 or E_INVALID. */
+ * Returns E_INVALID if either cannot be read, and E_DENIED if they do not match. */
 int pki_check_pair(struct str certificate, struct str key, struct error *err);
 /* Returns the Unix time at which the first certificate in the PEM text expires, or 0 if there is no certificate. */
 int64_t pki_expires(struct str certificate);
