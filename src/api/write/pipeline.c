@@ -7,6 +7,7 @@
 #include "kube/defaults/data_source.h"
 #include "kube/defaults/defaults.h"
 #include "kube/structural/structural.h"
+#include "kube/validation/advisory.h"
 #include "kube/validation/validate.h"
 #include "proto/object/edit.h"
 
@@ -36,6 +37,14 @@ void pipeline_validate(const struct pipeline *p, struct mp doc, struct mp old,
     else
         validate_document(p->kind, doc, old, p->subresource, errors);
     version_rename_fields(p->served, errors);
+}
+
+/* A client can be configured to fail on warnings, so legacy behavior omits these. */
+static void pipeline_advise(const struct pipeline *p, struct mp doc, struct mp old,
+                            const struct causes *errors, struct causes *warnings)
+{
+    if (!p->is_legacy && !errors->count && warnings)
+        advisory_find(p->kind, doc, old, str_is(str_of(p->subresource), "status"), warnings);
 }
 
 static void pipeline_default_new(const struct pipeline *p, struct mp doc, struct str known_spec,
@@ -69,6 +78,7 @@ void pipeline_create(const struct pipeline *p, const struct pipeline_creation *c
             validate_new_pod(out->doc, c->known_spec.n > 0, errors) && !is_localized;
     else
         pipeline_validate(p, out->doc, none, errors, &out->warnings);
+    pipeline_advise(p, out->doc, none, errors, &out->warnings);
 }
 
 void pipeline_created_free(struct pipeline_created *c)
@@ -101,10 +111,12 @@ void pipeline_finish_update(const struct pipeline *p, struct buf *doc, struct mp
 {
     buf_auto struct buf adjusted = BUF_INIT;
     data_source_drop_namespaces(p->kind, doc, old, warnings);
-    if (adjust_write(p->kind, pipeline_read(doc), old, &adjusted)) {
+    if ((p->is_legacy ? adjust_write_legacy : adjust_write)(p->kind, pipeline_read(doc), old,
+                                                            &adjusted)) {
         struct buf given = *doc;
         *doc = adjusted;
         adjusted = given;
     }
     pipeline_validate(p, pipeline_read(doc), old, errors, warnings);
+    pipeline_advise(p, pipeline_read(doc), old, errors, warnings);
 }

@@ -197,8 +197,12 @@ static const struct adjustment {
     const struct kind *const *kind;
     const char *part; /* The top-level field that `fn` adjusts, or NULL for the whole object. */
     adjust_fn *fn;
+    adjust_fn *legacy_fn; /* Replaces `fn` under legacy behavior, or is NULL. */
 } adjustments[] = {
-    {.kind = &kind_service, .part = "spec", .fn = adjust_service},
+    {.kind = &kind_service,
+     .part = "spec",
+     .fn = adjust_service,
+     .legacy_fn = adjust_service_legacy},
     {.kind = &kind_pod, .part = "spec", .fn = adjust_pod},
     {.kind = &kind_pod, .part = "status", .fn = adjust_pod_status},
     {.kind = &kind_endpointslice, .fn = adjust_endpoint_slice},
@@ -210,29 +214,42 @@ static const struct adjustment {
 
 /* Appends the pairs that one adjustment adds to the patch for the whole object, and returns their number. */
 static uint32_t adjust_part(const struct adjustment *s, struct mp doc, struct mp old,
-                            struct buf *patch)
+                            bool is_legacy, struct buf *patch)
 {
-    if (!s->part) return s->fn(doc, old, patch);
+    adjust_fn *fn = is_legacy && s->legacy_fn ? s->legacy_fn : s->fn;
+    if (!s->part) return fn(doc, old, patch);
     struct mp now = mp_get(doc, s->part);
     size_t before = patch->len;
     if (now.type != MP_MAP) return 0;
     mp_put_z(patch, s->part);
     size_t mark = mp_begin(patch);
-    uint32_t pairs = s->fn(now, mp_get(old, s->part), patch);
+    uint32_t pairs = fn(now, mp_get(old, s->part), patch);
     mp_end_map(patch, mark, pairs);
     if (!pairs) patch->len = before;
     return pairs > 0;
 }
 
-bool adjust_write(const struct kind *kind, struct mp doc, struct mp old, struct buf *out)
+static bool adjust_all(const struct kind *kind, struct mp doc, struct mp old, bool is_legacy,
+                       struct buf *out)
 {
     buf_auto struct buf pairs = BUF_INIT, patch = BUF_INIT;
     struct error err = {0};
     uint32_t count = 0;
     for (size_t i = 0; doc.type == MP_MAP && i < COUNT_OF(adjustments); i++)
-        if (*adjustments[i].kind == kind) count += adjust_part(&adjustments[i], doc, old, &pairs);
+        if (*adjustments[i].kind == kind)
+            count += adjust_part(&adjustments[i], doc, old, is_legacy, &pairs);
     if (!count) return false;
     mp_put_map(&patch, count);
     mp_put_raw(&patch, buf_str(&pairs));
     return patch_merge(doc, mp_whole(patch.data, patch.len), out, &err) == 0;
+}
+
+bool adjust_write(const struct kind *kind, struct mp doc, struct mp old, struct buf *out)
+{
+    return adjust_all(kind, doc, old, false, out);
+}
+
+bool adjust_write_legacy(const struct kind *kind, struct mp doc, struct mp old, struct buf *out)
+{
+    return adjust_all(kind, doc, old, true, out);
 }

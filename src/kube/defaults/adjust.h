@@ -12,7 +12,11 @@
 /* Appends the adjusted `doc`. `old` is the stored document, or MP_END if the object is new, and both are in the stored
  * form. Returns false and appends nothing if no adjustment is needed. */
 bool adjust_write(const struct kind *kind, struct mp doc, struct mp old, struct buf *out);
+/* Works like adjust_write, but with the legacy behavior that a Service also loses a field that no longer applies if the
+ * same update changes it. */
+bool adjust_write_legacy(const struct kind *kind, struct mp doc, struct mp old, struct buf *out);
 
 /* Appends the key-value pairs of a merge patch that adjusts the spec of a Service, and returns their number. It is
  * implemented in adjust_service.c and is private to adjust*.c. */
 uint32_t adjust_service(struct mp spec, struct mp old, struct buf *patch);
+uint32_t adjust_service_legacy(struct mp spec, struct mp old, struct buf *patch);

@@ -8,7 +8,7 @@
 
 struct service_update {
     struct mp now, old; /* The spec that is being written, and the stored spec. */
-    bool updates;
+    bool updates, is_legacy;
     struct buf *patch;
     uint32_t pairs;
 };
@@ -38,6 +38,12 @@ static bool empty(struct mp v)
 static bool same(struct mp a, struct mp b)
 {
     return empty(a) || empty(b) ? empty(a) && empty(b) : mp_same(a, b);
+}
+
+/* Drops a field that no longer applies. If the client has also changed it, it is kept, so that validation sees it. */
+static void drop_inapplicable(struct service_update *u, const char *key)
+{
+    if (u->is_legacy || same(mp_get(u->now, key), mp_get(u->old, key))) drop(u, key);
 }
 
 static bool has_address(struct mp spec)
@@ -198,23 +204,37 @@ static void adjust_ports(struct service_update *u)
     if (was && allocates_node_ports(u->now) && ports.type == MP_ARRAY) keep_node_ports(u, ports);
     if (was && !is && ports.type == MP_ARRAY) drop_node_ports(u, ports);
     if (is_reached_from_outside(u->old) && !is_reached_from_outside(u->now))
-        drop(u, "externalTrafficPolicy");
-    if (has_health_port(u->old) && !has_health_port(u->now)) drop(u, "healthCheckNodePort");
+        drop_inapplicable(u, "externalTrafficPolicy");
+    if (has_health_port(u->old) && !has_health_port(u->now))
+        drop_inapplicable(u, "healthCheckNodePort");
     if (has_health_port(u->old) && has_health_port(u->now) && mp_i64(health, 0) &&
         !mp_i64(mp_get(u->now, "healthCheckNodePort"), 0))
         put(u, "healthCheckNodePort", health.raw);
     if (!mp_is(mp_get(u->old, "type"), "LoadBalancer") || balanced) return;
-    drop(u, "allocateLoadBalancerNodePorts");
+    drop_inapplicable(u, "allocateLoadBalancerNodePorts");
     if (same(mp_get(u->now, "loadBalancerClass"), mp_get(u->old, "loadBalancerClass")))
         drop(u, "loadBalancerClass");
 }
 
-uint32_t adjust_service(struct mp spec, struct mp old, struct buf *patch)
+static uint32_t adjust_spec(struct mp spec, struct mp old, bool is_legacy, struct buf *patch)
 {
-    struct service_update u = {
-        .now = spec, .old = old, .updates = old.type == MP_MAP, .patch = patch};
+    struct service_update u = {.now = spec,
+                               .old = old,
+                               .updates = old.type == MP_MAP,
+                               .is_legacy = is_legacy,
+                               .patch = patch};
     adjust_addresses(&u);
     adjust_families(&u);
     adjust_ports(&u);
     return u.pairs;
+}
+
+uint32_t adjust_service(struct mp spec, struct mp old, struct buf *patch)
+{
+    return adjust_spec(spec, old, false, patch);
+}
+
+uint32_t adjust_service_legacy(struct mp spec, struct mp old, struct buf *patch)
+{
+    return adjust_spec(spec, old, true, patch);
 }

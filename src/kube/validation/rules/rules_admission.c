@@ -13,8 +13,8 @@ bool expression_is_blank(struct mp text)
     return true;
 }
 
-/* Checks that an expression has the result type `wanted`. A dynamic type is accepted,
- * because the actual type is known only when the expression runs. */
+/* Checks that an expression has the result type `wanted`. Legacy behavior also accepts a type that is known only
+ * when the expression runs. */
 static void check_type(struct checker *c, const char *sub, struct mp text,
                        const struct cel_type *made, const char *wanted)
 {
@@ -22,7 +22,7 @@ static void check_type(struct checker *c, const char *sub, struct mp text,
     cel_type_write(made, &found);
     bool is_text = made->kind == CEL_STRING || made->kind == CEL_NULL;
     if ((is_text && strcmp(wanted, STRING_OR_NULL) == 0) || strcmp(found.data, wanted) == 0 ||
-        strcmp(found.data, "dyn") == 0 ||
+        (c->is_legacy && made->kind == CEL_DYN) ||
         (strcmp(found.data, "list(dyn)") == 0 && str_starts(str_of(wanted), "list(")))
         return;
     mem_auto char *why = mem_printf("must evaluate to %s but got %s", wanted, found.data);
