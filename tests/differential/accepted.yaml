@@ -145,20 +145,83 @@
   kubernetes: Tries constrained impersonation first, which adds the group `system:nodes`
   logship: Adds no group
 
-- what: Unknown fields of a JSON patch, a custom resource's finalizer without a domain, and `enforce-mountable-secrets`
+- what: >-
+    Unknown fields of a JSON patch, a custom resource's finalizer without a domain, an unrecognized `format` in a CRD,
+    and `enforce-mountable-secrets`
   group: kept from 1.20
   kubernetes: Get a `Warning`
   logship: Lack that warning
 
-- what: A request without credentials that no role allows
+- what: Anonymous authentication
   group: deliberate
-  logship: Gets 401, also with `anonymous.enabled`; Kubernetes answers 403
-  reason: Strangers then reach no handler, and leave no Events in the log
+  logship: "[Off by default](../run/users.md), except under envtest, so a request without credentials gets 401"
+  reason: A role that is bound to `system:unauthenticated` by mistake then opens nothing
 
 - what: A Service with `trafficDistribution` and the topology mode `Auto`
   group: kept from 1.20
   kubernetes: The annotation overrides the field
   logship: The field applies
+
+- what: "`name` in the admission of a `deletecollection`"
+  group: kept from 1.20
+  kubernetes: Empty
+  logship: Each object's name, which a policy's `resourceNames` match with either setting
+  seen:
+    - {scenario: every-kind, step: "*: try to delete all", path: "*ing.name", recorded: <absent>}
+
+- what: Creating an object that exists
+  group: kept from 1.20
+  kubernetes: Gets 409 after validating admission
+  logship: Gets 409 without it
+
+- what: An access review with metadata
+  group: kept from 1.20
+  kubernetes: Rejected
+  logship: Accepted
+  seen:
+    - {scenario: legacy-behavior, step: a review with a name, path: "*"}
+    - {scenario: every-kind, step: "*accessreviews: create", path: "code", recorded: 422, actual: 201}
+    - {scenario: every-kind, step: "*accessreviews: create", path: "body.*"}
+    - {scenario: every-kind, step: "*accessreviews: create", path: "validating", recorded: <absent>}
+
+- what: The field selector `status.replicas` for ReplicaSets
+  group: kept from 1.20
+  kubernetes: Rejected
+  logship: Works
+  seen:
+    - {scenario: legacy-behavior, step: select by replicas, path: "*"}
+
+- what: A JSON list with `limit` and `resourceVersion=0`
+  group: kept from 1.20
+  kubernetes: Ignores the limit
+  logship: Paginated
+  seen:
+    - {scenario: legacy-behavior, step: a limit for any version, path: "*"}
+
+- what: An update that makes a Service's `externalTrafficPolicy`, `healthCheckNodePort` or `allocateLoadBalancerNodePorts` inapplicable, and also changes it
+  group: kept from 1.20
+  kubernetes: Rejected
+  logship: Drops the field
+  seen:
+    - {scenario: legacy-behavior, step: change a field that the update makes inapplicable, path: "*"}
+
+- what: A new policy expression or match condition whose type is known only at run time
+  group: kept from 1.20
+  kubernetes: Rejected
+  logship: Accepted; `failurePolicy` handles a wrong type
+  seen:
+    - {scenario: legacy-behavior, step: an expression of a dynamic type, path: "*"}
+
+- what: "Advisory warnings, such as for a duplicate variable or `memory: 100m`"
+  group: kept from 1.20
+  kubernetes: Sent
+  logship: Not sent
+  seen:
+    - {scenario: legacy-behavior, step: "advice for *", path: "warnings*", actual: <absent>}
+    - {scenario: stateful-set-template, step: create StatefulSet db, path: "warnings[0]", actual: <absent>}
+    - {scenario: template-validation, step: the same in a preferred node affinity, path: "warnings[0]", actual: <absent>}
+    - {scenario: kind-validation, step: a volume, path: "warnings[0]", actual: <absent>}
+    - {scenario: kind-validation, step: a claim with the annotation of a class, path: "warnings[0]", actual: <absent>}
 
 - what: Off-by-default beta APIs (such as PodGroup), alpha fields, CBOR
   group: deliberate
@@ -202,11 +265,6 @@
   logship: Rejected, except [under envtest](../run/test-an-operator.md); Kubernetes stores them
   reason: Nodes route these ranges
 
-- what: A negative `step` in the request policy of a device
-  group: deliberate
-  logship: Rejected; Kubernetes stores it
-  reason: Requests are rounded up by this step
-
 - what: Amounts finer than `1m`
   group: deliberate
   logship: Stored as they are; Kubernetes rounds most of them up
@@ -226,11 +284,6 @@
   group: deliberate
   logship: Reads show the last heartbeat; watches do not
   reason: Heartbeats are not in the log
-
-- what: Creating an object that exists
-  group: deliberate
-  logship: Gets 409 before validating admission
-  reason: The request fails either way
 
 - what: A missing ServiceAccount or PriorityClass
   group: deliberate
@@ -252,34 +305,14 @@
       path: body.details.causes[1]
       actual: <absent>
 
-- what: "Advisory warnings, such as for a duplicate variable or `memory: 100m`"
-  group: deliberate
-  logship: Not sent
-  reason: Warnings are reserved for ineffective or deprecated settings
-  seen:
-    - {scenario: stateful-set-template, step: create StatefulSet db, path: "warnings[0]", actual: <absent>}
-    - {scenario: template-validation, step: the same in a preferred node affinity, path: "warnings[0]", actual: <absent>}
-    - {scenario: kind-validation, step: a volume, path: "warnings[0]", actual: <absent>}
-    - {scenario: kind-validation, step: a claim with the annotation of a class, path: "warnings[0]", actual: <absent>}
-
-- what: Policy expressions whose type is known only at run time
-  group: deliberate
-  logship: Accepted
-  reason: A wrong type is handled by `failurePolicy`
-
 - what: Protobuf responses with whole objects or large lists
   group: deliberate
   logship: Sent only to clients that accept nothing else; [large lists](limits.md#api-requests) need `limit`
   reason: JSON is cheaper for the master, and the Go client accepts it
 
-- what: A table watch with `sendInitialEvents`
-  group: deliberate
-  logship: No bookmark row marks the end of the initial events
-  reason: Informers watch objects or metadata
-
 - what: OpenAPI
   group: deliberate
-  logship: Omits discovery, `exec`, `attach`, `portforward` and `proxy` paths; descriptions differ
+  logship: Omits the `/version`, `exec`, `attach`, `portforward` and `proxy` paths; descriptions differ
   reason: Clients have these paths built in
 
 - what: The `ParamRef` column of a policy binding with a selector
@@ -366,29 +399,9 @@
   logship: Omitted, or `[]`
   reason: Clients treat them identically
   seen:
+    - {scenario: admission-requests, step: "* for the token", path: "*.status.expirationTimestamp", recorded: null, actual: <absent>}
     - {scenario: every-kind, path: "*", recorded: null, actual: <absent>}
     - {scenario: every-kind, path: "*.status.conditions", recorded: null, actual: []}
-
-- what: "`metadata.generation` of PodTemplates, CSIDrivers and relabeled EndpointSlices"
-  group: deliberate
-  logship: Missing or unchanged
-  reason: These kinds have no `observedGeneration`
-  seen:
-    - {scenario: every-kind, step: "* podtemplates: *", path: "*.metadata.generation"}
-    - {scenario: every-kind, step: "* csidrivers: *", path: "*.metadata.generation"}
-    - {scenario: every-kind, step: "* endpointslices: *", path: "*.metadata.generation"}
-
-- what: "`metadata.generation` of ClusterTrustBundles, PodCertificateRequests and StorageVersionMigrations"
-  group: deliberate
-  logship: Present
-  reason: Older versions may have stored them as custom resources
-
-- what: "`metadata.generation` of a CRD being deleted"
-  group: deliberate
-  logship: Increases by one
-  reason: Consistent with all other kinds
-  seen:
-    - {scenario: every-kind, step: "* customresourcedefinitions: delete", path: "body.metadata.generation"}
 
 - what: "`observedGeneration` in a `DisruptionTarget` condition that a controller sets"
   group: deliberate
@@ -412,11 +425,6 @@
   group: deliberate
   logship: Deleted only if created under the current leader with legacy behavior disabled, or under envtest; otherwise kept, with an Event
   reason: An upgrade must not delete existing dependents
-
-- what: An update that makes a Service's `externalTrafficPolicy`, `healthCheckNodePort` or `allocateLoadBalancerNodePorts` inapplicable, and also changes it
-  group: deliberate
-  logship: The field is dropped, as when it is unchanged
-  reason: Earlier versions accepted such updates
 
 - what: Writing `[]` or `{}` to an already empty field
   group: deliberate
@@ -474,16 +482,6 @@
     node
   reason: One write instead of two
 
-- what: A list with `limit` and `resourceVersion=0`
-  group: deliberate
-  logship: Paginated; Kubernetes ignores the limit
-  reason: The API allows both, and clients follow `continue`
-
-- what: Field selectors `status.podIPs` (pods) and `status.replicas` (ReplicaSets)
-  group: deliberate
-  logship: The first is rejected; the second works
-  reason: In Kubernetes, the first matches no address and the second is documented but rejected
-
 - what: A new object's `metadata.uid` in validating admission
   group: deliberate
   logship: Missing; the uid in a new Job's selector is provisional
@@ -510,16 +508,6 @@
     - {scenario: every-kind, step: "*: create token", path: "*.metadata.managedFields", actual: <absent>}
     - {scenario: every-kind, step: "*reviews: *", path: "*.metadata.managedFields", actual: <absent>}
 
-- what: A new object's empty `status` in mutating admission
-  group: deliberate
-  logship: May lack zero or default fields, such as `replicas` or `phase`
-  reason: The server replaces this status afterwards
-  seen:
-    - {scenario: admission-requests, path: "body*.object.status.*", actual: <absent>}
-    - {scenario: every-kind, step: "*: create", path: "mutating.object.status.*", actual: <absent>}
-    - {scenario: every-kind, step: "*reviews: *", path: "*ing.object.status.*", actual: <absent>}
-    - {scenario: every-kind, step: "*: create token", path: "*ing.object.status.token", actual: <absent>}
-
 - what: Errors in a webhook's `service`
   group: deliberate
   logship: Name the missing field
@@ -543,26 +531,6 @@
   group: deliberate
   logship: Kept after its owner is deleted
   reason: The garbage collector relies on the log, which lacks such objects
-
-- what: A terminating namespace blocked by an unavailable aggregated API
-  group: deliberate
-  logship: Has `NamespaceDeletionContentFailure`, not `NamespaceDeletionDiscoveryFailure`
-  reason: The delete request is what fails; the namespace waits either way
-
-- what: "`name` in the admission of a `deletecollection`"
-  group: deliberate
-  logship: Each object's name; empty in Kubernetes
-  reason: Rules that protect an object by name could otherwise be bypassed
-  seen:
-    - {scenario: every-kind, step: "*: try to delete all", path: "*ing.name", recorded: <absent>}
-
-- what: Admission options when a namespace or CRD is deleted
-  group: deliberate
-  logship: As the client sent them
-  reason: Kubernetes adds a precondition for its own retries; the uid is in `oldObject`
-  seen:
-    - {scenario: every-kind, step: "* namespaces: delete", path: "*ing.options.preconditions", actual: <absent>}
-    - {scenario: every-kind, step: "* customresourcedefinitions: delete", path: "*ing.options.preconditions", actual: <absent>}
 
 - what: A new Job's labels and a new claim's phase in validating admission
   group: deliberate
@@ -594,44 +562,12 @@
     - {scenario: every-kind, step: "* servicecidrs: *", path: "*.status.conditions", recorded: <absent>}
     - {scenario: every-kind, step: "* servicecidrs: *", path: "*.fieldsV1.f:status.f:conditions*", actual: <absent>}
 
-- what: "`metadata.generation` of a PriorityClass"
-  group: deliberate
-  logship: Increases on change; stays 1 in Kubernetes
-  reason: Consistent with all other kinds
-  seen:
-    - {scenario: every-kind, step: "* priorityclasses: *", path: "*.metadata.generation", recorded: 1, actual: 2}
-
-- what: An access review with metadata
-  group: deliberate
-  logship: Accepted; Kubernetes rejects it
-  reason: A webhook that annotates everything must not break `kubectl auth can-i`
-  seen:
-    - {scenario: every-kind, step: "*accessreviews: create", path: "code", recorded: 422, actual: 201}
-    - {scenario: every-kind, step: "*accessreviews: create", path: "body.*"}
-    - {scenario: every-kind, step: "*accessreviews: create", path: "validating", recorded: <absent>}
-
-- what: Response to a SelfSubjectReview or SelfSubjectRulesReview
-  group: deliberate
-  logship: Echoes the request like other reviews, without `creationTimestamp`
-  reason: Clients read only the status
-  seen:
-    - {scenario: every-kind, step: "* selfsubjectreviews: *", path: "body.metadata*"}
-    - {scenario: every-kind, step: "* selfsubjectrulesreviews: *", path: "body.metadata*", recorded: <absent>}
-    - {scenario: every-kind, step: "* selfsubjectrulesreviews: *", path: "body.spec.namespace", recorded: <absent>}
-
 - what: Empty `spec.metadata` of a ResourceClaimTemplate
   group: deliberate
   logship: Omitted; Kubernetes has `{}`
   reason: Clients treat both identically, and stored specs are immutable
   seen:
     - {scenario: every-kind, step: "* resourceclaimtemplates: *", path: "*.spec.metadata", actual: <absent>}
-
-- what: Warning about a TLS Secret with a mismatched certificate and key
-  group: deliberate
-  logship: Worded differently
-  reason: Kubernetes quotes a Go library's errors
-  seen:
-    - {scenario: secrets, path: "warnings[0]", actual: '299 - "tls: there is no certificate in PEM"'}
 
 - what: "`namespaceObject` in `matchConditions`"
   group: deliberate
@@ -642,15 +578,6 @@
   group: deliberate
   logship: Leaves its metrics unchanged
   reason: Kubernetes duplicates the metrics that `v1` keeps in an annotation
-
-- what: Labels in a status write of a custom resource, ResourceClaim or ServiceCIDR
-  group: deliberate
-  logship: Not attributed to the writer
-  reason: The write cannot change them, in Kubernetes either
-  seen:
-    - {scenario: every-kind, step: "* widgets: *", path: "*subresource=status].fieldsV1.f:metadata", actual: <absent>}
-    - {scenario: every-kind, step: "* resourceclaims: *", path: "*subresource=status].fieldsV1.f:metadata", actual: <absent>}
-    - {scenario: every-kind, step: "* servicecidrs: *", path: "*subresource=status].fieldsV1.f:metadata", actual: <absent>}
 
 - what: A webhook or policy rule that matches [exempt writes](../run/extending.md#exempt-writes)
   group: deliberate
@@ -703,3 +630,11 @@
   reason: the field and its default are on by default since 1.37
   seen:
     - {scenario: "*", path: "*preventPodSchedulingIfMissing", recorded: <absent>}
+
+- what: the owner of labels in a status write of a custom resource, ResourceClaim or ServiceCIDR
+  group: newer than the recordings
+  reason: in 1.36, `metadata` is among the reset fields of these status strategies
+  seen:
+    - {scenario: every-kind, step: "* widgets: *", path: "*subresource=status].fieldsV1.f:metadata", actual: <absent>}
+    - {scenario: every-kind, step: "* resourceclaims: *", path: "*subresource=status].fieldsV1.f:metadata", actual: <absent>}
+    - {scenario: every-kind, step: "* servicecidrs: *", path: "*subresource=status].fieldsV1.f:metadata", actual: <absent>}

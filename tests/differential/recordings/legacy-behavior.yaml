@@ -1,6 +1,6 @@
 # Written by `tests/differential/run record legacy-behavior`. Do not edit.
 kubernetes: v1.34.3
-scenarioDigest: b7d7a7c3b41a5406
+scenarioDigest: 4df1d98300e19fc1
 steps:
 
   create ServiceAccount robot:
@@ -84,6 +84,14 @@ steps:
         sessionAffinity: None
         type: ClusterIP
     code: 201
+
+  change a field that the update makes inapplicable:
+    body:
+      details:
+        causes:
+        - field: spec.externalTrafficPolicy
+      kind: Status
+    code: 422
     warnings: []
 
   delete Service web:
@@ -246,3 +254,89 @@ steps:
       kind: Status
     code: 422
     warnings: []
+
+  a limit for any version:
+    body:
+      items:
+      - metadata:
+          name: default
+      - metadata:
+          name: robot
+    code: 200
+    warnings: []
+
+  select by replicas:
+    body:
+      message: '"status.replicas" is not a known field selector: only "metadata.name", "metadata.namespace"'
+    code: 400
+    warnings: []
+
+  list Pod:
+    body:
+      kind: PodList
+    code: 200
+    warnings: []
+
+  a review with a name:
+    body:
+      details:
+        causes:
+        - field: metadata
+      kind: Status
+    code: 422
+    warnings: []
+
+  an expression of a dynamic type:
+    body:
+      details:
+        causes:
+        - field: spec.validations[0].expression
+          message: 'Invalid value: "object.spec.valid": must evaluate to bool but got dyn'
+          reason: FieldValueInvalid
+        group: admissionregistration.k8s.io
+        kind: ValidatingAdmissionPolicy
+        name: diff-dynamic
+      kind: Status
+    code: 422
+    warnings: []
+
+  advice for a template:
+    body:
+      kind: Deployment
+    code: 201
+    warnings:
+    - '299 - "metadata.name: this is used in Pod names and hostnames, which can result in surprising behavior; a DNS label is recommended: [must not contain dots]"'
+    - '299 - "spec.template.metadata.annotations[container.apparmor.security.beta.kubernetes.io/one]: deprecated since v1.30; use the \"appArmorProfile\" field instead"'
+    - '299 - "spec.template.metadata.annotations[scheduler.alpha.kubernetes.io/critical-pod]: non-functional in v1.16+; use the \"priorityClassName\" field instead"'
+    - '299 - "spec.template.spec.containers[0].env[2]: hides previous definition of \"A\", which may be dropped when using apply"'
+    - '299 - "spec.template.spec.containers[0].resources.limits[memory]: fractional byte value \"100m\" is invalid, must be an integer"'
+    - '299 - "spec.template.spec.containers[1].ports[0]: duplicate port definition with spec.template.spec.containers[0].ports[0]"'
+    - '299 - "spec.template.spec.containers[1].ports[0]: duplicate port name \"web\" with spec.template.spec.containers[0].ports[0], services and probes that select ports by name will use spec.template.spec.containers[0].ports[0]"'
+    - '299 - "spec.template.spec.containers[1].ports[1]: overlapping port definition with spec.template.spec.containers[0].ports[0]"'
+    - '299 - "spec.template.spec.containers[1].ports[1]: overlapping port definition with spec.template.spec.containers[1].ports[0]"'
+    - '299 - "spec.template.spec.hostAliases[0].ip: IPv6 address \"2001:DB8::1\" should be in RFC 5952 canonical format (\"2001:db8::1\")"'
+    - '299 - "spec.template.spec.hostAliases[1].ip: IPv6 address \"2001:DB8::1\" should be in RFC 5952 canonical format (\"2001:db8::1\")"'
+    - '299 - "spec.template.spec.hostAliases[1].ip: duplicate ip \"2001:DB8::1\""'
+    - '299 - "spec.template.spec.imagePullSecrets[1].name: duplicate name \"a\""'
+    - '299 - "spec.template.spec.nodeSelector[beta.kubernetes.io/os]: deprecated since v1.14; use \"kubernetes.io/os\" instead"'
+    - '299 - "spec.template.spec.topologySpreadConstraints[0].labelSelector: a null labelSelector results in matching no pod"'
+    - '299 - "spec.template.spec.topologySpreadConstraints[0].topologyKey: failure-domain.beta.kubernetes.io/zone is deprecated since v1.17; use \"topology.kubernetes.io/zone\" instead"'
+
+  advice for a pod:
+    body:
+      kind: Pod
+    code: 201
+    warnings:
+    - '299 - "metadata.name: this is used in the Pod''s hostname, which can result in surprising behavior; a DNS label is recommended: [must not contain dots]"'
+    - '299 - "spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchExpressions[0].key: node-role.kubernetes.io/master is use \"node-role.kubernetes.io/control-plane\" instead"'
+    - '299 - "spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector: a null labelSelector results in matching no pod"'
+    - '299 - "volume \"a\" (ConfigMap \"m\"): overlapping paths: \"dir/b\" with \"dir\""'
+    - '299 - "volume \"b\" (Projected): overlapping paths: \"token\" (ServiceAccountToken) with \"token\" (Secret \"s\")"'
+
+  advice for a claim:
+    body:
+      kind: PersistentVolumeClaim
+    code: 201
+    warnings:
+    - '299 - "metadata.annotations[volume.beta.kubernetes.io/storage-class]: deprecated since v1.8; use \"storageClassName\" attribute instead"'
+    - '299 - "spec.resources.requests[storage]: fractional byte value \"200m\" is invalid, must be an integer"'

@@ -34,6 +34,13 @@ steps:
       metadata: {name: web}
       spec: {externalIPs: [192.0.2.7], ports: [{port: 80}]}
     compare: body.spec
+    omit: warnings  # Only 1.36 and later warn about externalIPs.
+  - name: change a field that the update makes inapplicable
+    patch: v1 Service web
+    merge: {spec: {externalIPs: null, externalTrafficPolicy: Local}}
+    dryRun: true
+    refused: true
+    compare: [body.kind, "body.details.causes[0].field"]
   - delete: v1 Service web
     compare: body.kind
   - apply: {apiVersion: v1, kind: Endpoints, metadata: {name: outside}}
@@ -102,3 +109,89 @@ steps:
     merge: {reason: other}
     refused: true
     compare: [body.kind, "body.details.causes[0].field"]
+  - name: a limit for any version
+    list: v1 ServiceAccount
+    query: {limit: "1", resourceVersion: "0"}
+    compare: "body.items[*].metadata.name"
+  - name: select by replicas
+    list: apps/v1 ReplicaSet
+    query: {fieldSelector: status.replicas=0}
+    refused: true
+    compare: body.message
+  - list: v1 Pod
+    query: {fieldSelector: status.podIPs=192.0.2.1}
+    compare: body.kind
+  - name: a review with a name
+    create:
+      {apiVersion: authorization.k8s.io/v1, kind: SelfSubjectAccessReview, metadata: {name: mine},
+       spec: {nonResourceAttributes: {verb: get, path: /api}}}
+    refused: true
+    compare: [body.kind, "body.details.causes[0].field"]
+  - name: an expression of a dynamic type
+    create:
+      apiVersion: admissionregistration.k8s.io/v1
+      kind: ValidatingAdmissionPolicy
+      metadata: {name: diff-dynamic}
+      spec:
+        matchConstraints: {resourceRules: [{apiGroups: [a.test], apiVersions: [v1], resources: [a], operations: [CREATE]}]}
+        validations: [{expression: object.spec.valid}]
+    dryRun: true
+    refused: true
+    compare: [body.kind, body.details]
+  - name: advice for a template
+    create:
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: {name: with.dot}
+      spec:
+        selector: {matchLabels: {app: a}}
+        template:
+          metadata:
+            labels: {app: a}
+            annotations:
+              scheduler.alpha.kubernetes.io/critical-pod: ""
+              container.apparmor.security.beta.kubernetes.io/one: runtime/default
+          spec:
+            nodeSelector: {beta.kubernetes.io/os: linux}
+            topologySpreadConstraints:
+              - {maxSkew: 1, topologyKey: failure-domain.beta.kubernetes.io/zone, whenUnsatisfiable: DoNotSchedule}
+            hostAliases: [{ip: "2001:DB8::1", hostnames: [a]}, {ip: "2001:DB8::1", hostnames: [b]}]
+            imagePullSecrets: [{name: a}, {name: a}]
+            containers:
+              - name: one
+                image: i
+                resources: {limits: {memory: 100m}}
+                env: [{name: A, value: a}, {name: A, value: "$(A):b"}, {name: A, value: c}]
+                ports: [{name: web, containerPort: 80}]
+              - {name: two, image: i, ports: [{name: web, containerPort: 80}, {containerPort: 80, hostPort: 80}]}
+    dryRun: true
+    compare: body.kind
+    unordered: warnings
+  - name: advice for a pod
+    create:
+      apiVersion: v1
+      kind: Pod
+      metadata: {name: with.dot}
+      spec:
+        automountServiceAccountToken: false
+        affinity:
+          nodeAffinity:
+            requiredDuringSchedulingIgnoredDuringExecution:
+              nodeSelectorTerms: [{matchExpressions: [{key: node-role.kubernetes.io/master, operator: Exists}]}]
+          podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: zone}]}
+        containers: [{name: c, image: i}]
+        volumes:
+          - {name: a, configMap: {name: m, items: [{key: a, path: dir}, {key: b, path: dir/b}, {key: c, path: dirt}]}}
+          - name: b
+            projected: {sources: [{secret: {name: s, items: [{key: a, path: token}]}}, {serviceAccountToken: {path: token}}]}
+    dryRun: true
+    compare: body.kind
+    unordered: warnings
+  - name: advice for a claim
+    create:
+      apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata: {name: data, annotations: {volume.beta.kubernetes.io/storage-class: slow}}
+      spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 200m}}}
+    dryRun: true
+    compare: body.kind
