@@ -162,6 +162,11 @@
   kubernetes: The annotation overrides the field
   logship: The field applies
 
+- what: The images on a node, and the Service of an ownerless pod
+  group: kept from 1.20
+  kubernetes: Influence [the choice of a node](../run/scheduling.md#choosing-a-node)
+  logship: Do not influence it
+
 - what: "`name` in the admission of a `deletecollection`"
   group: kept from 1.20
   kubernetes: Empty
