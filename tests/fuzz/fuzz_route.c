@@ -19,7 +19,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     assert(r.type != ROUTE_RESOURCE || !r.ns.p || r.kind->namespaced);
 
     struct form form;
-    if (accept_form(text, (struct str){0}, size % 4, &form)) assert(form_id(form) < FORMS);
+    if (accept_form(text, (struct str){0}, size % 8, &form)) assert(form_id(form) < FORMS);
     accept_aggregated(text);
 
     buf_auto struct buf memory = BUF_INIT;
