@@ -206,8 +206,8 @@ static void upgrade_default_role(struct work_item *item, const struct object *o)
     work_item_send(item, update);
 }
 
-/* As in Kubernetes, an administrator who has taken over the binding system:discovery also decides who may read the
- * health and version, which were once part of that role. */
+/* Returns the body of a default role or binding that is missing. As in Kubernetes, system:public-info-viewer gets the
+ * subjects of system:discovery if that is no longer updated automatically, because it was split off from that role. */
 static struct doc *missing_default_body(struct world *w, const struct work_item *item)
 {
     struct doc *body = default_role_body(item->kind, item->ns, work_item_name(item));

@@ -188,7 +188,8 @@ static void plan_loans(struct zone_hints *h)
     }
 }
 
-/* Returns the first zone by name that lends less than it should if `sign` is 1, or borrows less if it is -1. */
+/* Returns the first zone by name that has not reached the plan. With a `sign` of 1, that is a zone which must lend more
+ * endpoints, and with -1, one which must borrow more. */
 static struct hint_zone *zone_behind_plan(const struct zone_hints *h, int sign)
 {
     struct hint_zone *z, *first = NULL;

@@ -165,7 +165,7 @@ void pod_images_sample(const struct pod_images *p, const struct node_table *t, u
             (!image || image_weight(p->at[i]) > image_weight(image)))
             image = p->at[i];
     if (!image) return;
-    /* If no node of the sample wins, the rival gets the pod, and so the next sample is another. */
+    /* The start depends on the rival's number of pods, so that the next sample has other nodes if the rival wins. */
     struct copy_key start = {t->tiebreak[rival] + t->rows[rival].pods * 0x9e3779b97f4a7c15ULL, 0};
     const struct tree_node *link = tree_ceiling(&image->copies, &start);
     for (size_t i = 0; i < limit && i < image->copies.count; i++, link = tree_next(link)) {
