@@ -349,6 +349,18 @@ class Envtest(unittest.TestCase):
         self.assertNotIn("taints", self.create("/api/v1/nodes", "n")["spec"])
         self.create(f"{DEFAULT}/pods", "p", 403, spec=POD_SPEC)
 
+    def test_its_other_sockets_do_not_take_the_port_of_the_api(self) -> None:
+        # Of these ports, the system would give that of the API to one of the first two sockets that ask for any.
+        script = f'ip link set lo up; echo {self.port - 1} {self.port + 6} >/proc/sys/net/ipv4/ip_local_port_range; '
+        etcd = [str(word).replace(str(self.port + 1), "2379").replace(str(self.port + 2), "2380") for word in self.etcd]
+        holder = self.spawn(["unshare", "--net", "sh", "-ec", script + 'exec "$@"', "sh", *etcd])
+        sockets = pathlib.Path(f"/proc/{holder.pid}/net/tcp")
+        eventually(lambda: f":{2379:04X} 00000000:0000 0A" in sockets.read_text())
+        words = [str(word).replace(f":{self.port + 1}", ":2379") for word in self.apiserver]
+        server = self.spawn(["nsenter", f"--net=/proc/{holder.pid}/ns/net", *words])
+        eventually(lambda: server.poll() is not None or sockets.read_text().count(":0000 0A") >= 4)
+        self.assertIsNone(server.poll())
+
     def test_an_option_that_would_have_no_effect_is_refused(self) -> None:
         for option in ("--watch-cache=false", "--allow-privileged=false", "--authorization-mode=Webhook",
                        "--enable-admission-plugins=AlwaysPullImages", "--enable-admission-plugins=ServiceAccount",

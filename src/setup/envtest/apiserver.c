@@ -313,6 +313,9 @@ static int apiserver_prepare(const char *dir, struct error *err)
 
 int envtest_apiserver_run(const struct envtest_controllers *controllers, struct error *err)
 {
+    /* A test chooses the API's port from the ephemeral ones, so the system could give it to the master's other
+     * listeners, which come first. If it is in use already, the master says so. */
+    (void)envtest_reserve_port(&(unsigned){apiserver.port}, NULL);
     struct envtest_storage storage = {.dir = apiserver.cert_dir, .no_sync = true};
     int rc = envtest_etcd_ask(apiserver.etcd, &storage, err);
     if (rc) return error_wrap(err, rc, "--etcd-servers");

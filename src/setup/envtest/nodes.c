@@ -18,19 +18,20 @@
 enum { FIRST_NODE = 1, PODS_PER_NODE = 250 };
 enum { TOKEN_BYTES = 16 };
 
-/* The socket stays bound, so that the system gives its port to nobody else. It does not listen, so the master can. */
-static int nodes_reserve_port(struct envtest_nodes *nodes, struct error *err)
+int envtest_reserve_port(unsigned *port, struct error *err)
 {
-    struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    struct sockaddr_in at = {.sin_family = AF_INET,
+                             .sin_port = htons((uint16_t)*port),
+                             .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     socklen_t size = sizeof at;
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), yes = 1;
     if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) ||
         bind(fd, (struct sockaddr *)&at, size) || getsockname(fd, (struct sockaddr *)&at, &size)) {
-        int rc = files_errno(err, "reserve", "a port for the simulated nodes");
+        int rc = files_errno(err, "reserve", "a port");
         if (fd >= 0) close(fd);
         return rc;
     }
-    nodes->address = istr_printf("127.0.0.1:%u", ntohs(at.sin_port));
+    *port = ntohs(at.sin_port);
     return 0;
 }
 
@@ -43,7 +44,10 @@ int envtest_nodes_prepare(struct envtest_nodes *nodes, const char *dir, struct e
     sodium_bin2hex(token, sizeof token, bytes, sizeof bytes);
     nodes->token_file = istr_printf("%s/nodes.token", dir);
     int rc = files_replace(nodes->token_file, token, strlen(token), 0600, false, err);
-    return rc ? rc : nodes_reserve_port(nodes, err);
+    unsigned port = 0;
+    if (!rc) rc = envtest_reserve_port(&port, err);
+    if (!rc) nodes->address = istr_printf("127.0.0.1:%u", port);
+    return rc;
 }
 
 static void nodes_main(void *arg)

@@ -1,5 +1,5 @@
 /* The simulated nodes of the API server for envtest. They run on a thread of its process, so that none of them can
- * outlive it, and connect to its port for nodes like any others. All functions do nothing if `count` is 0. */
+ * outlive it, and connect to its port for nodes like any others. The nodes' functions do nothing if `count` is 0. */
 #pragma once
 
 #include "base/error.h"
@@ -15,6 +15,9 @@ struct envtest_nodes {
     const char *address, *token_file;
 };
 
+/* Binds a port on loopback for good, so that the system gives it to nobody else. The socket does not listen, so the
+ * master can. If *port is 0, the system chooses one. */
+int envtest_reserve_port(unsigned *port, struct error *err);
 /* Sets `address` to a reserved port, and `token_file` to a new file in `dir`. */
 MUST_CHECK int envtest_nodes_prepare(struct envtest_nodes *nodes, const char *dir,
                                      struct error *err);
