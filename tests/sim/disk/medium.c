@@ -40,12 +40,6 @@ struct medium *medium_new(struct sim_master *m)
     return md;
 }
 
-static bool medium_is_plain(const char *path)
-{
-    size_t n = strlen(path);
-    return !strstr(path, "/log/") && !strstr(path, "/keyframes/") && n > 0;
-}
-
 struct medium_file *medium_file_of(struct medium *md, int fd, const char *path)
 {
     struct stat st;
@@ -56,7 +50,7 @@ struct medium_file *medium_file_of(struct medium *md, int fd, const char *path)
         if (f->inode == st.st_ino) return f;
     }
     struct medium_file *f = mem_new(struct medium_file);
-    *f = (struct medium_file){.medium = md, .inode = st.st_ino, .plain = medium_is_plain(path)};
+    *f = (struct medium_file){.medium = md, .inode = st.st_ino};
     f->fd = (int)syscall(SYS_openat, AT_FDCWD, path, O_RDWR | O_CLOEXEC, 0);
     if (f->fd < 0) abort();
     list_push(&md->files, &f->link);
@@ -113,9 +107,20 @@ static void undo_overwrite(struct medium_undo *u, uint64_t offset, uint64_t n, c
     }
 }
 
+/* The kernel may write a dirty page back at any time, without the pages that were written before it. */
+static void write_back_some(struct medium_file *f, uint64_t offset, uint64_t end)
+{
+    for (uint64_t page = offset / MEDIUM_PAGE; page * MEDIUM_PAGE < end; page++) {
+        struct medium_page *p = undo_page(&f->unsynced, page);
+        if (p && random_chance(f->medium->sim, 100))
+            medium_pread(f->fd, p->old, sizeof p->old, page * MEDIUM_PAGE);
+    }
+}
+
 void medium_note(struct medium_file *f, uint64_t offset, uint64_t n, bool durable,
                  const void *bytes)
 {
+    if (!f->medium->frozen) write_back_some(f, offset, offset + n);
     if (f->medium->frozen)
         undo_keep(&f->after, f->fd, offset, offset + n);
     else if (durable)
@@ -150,8 +155,7 @@ static void undo_all(struct medium_undo *u, int fd)
 
 enum power_loss_effect { LOSE_ALL, LOSE_NOTHING, LOSE_PAGES, LOSE_SECTORS, LOSE_KINDS };
 
-/* Undoes a part of the writes to one page: whole sectors, and in files other than LMDB's also
- * parts of a sector. */
+/* Undoes a part of the writes to one page: whole sectors, and either end of a sector. */
 static void undo_some(struct medium_file *f, const struct medium_page *p, uint64_t size,
                       enum power_loss_effect how)
 {
@@ -164,7 +168,13 @@ static void undo_some(struct medium_file *f, const struct medium_page *p, uint64
     for (size_t sector = 0; sector < n; sector += MEDIUM_SECTOR) {
         size_t length = n - sector < MEDIUM_SECTOR ? n - sector : MEDIUM_SECTOR, from = 0;
         if (random_chance(s, 500)) continue;
-        if (f->plain && random_chance(s, 300)) from = random_below(s, length);
+        if (random_chance(s, 300)) {
+            const size_t tear = random_below(s, length);
+            if (random_chance(s, 500))
+                from = tear;
+            else
+                length = tear;
+        }
         medium_pwrite(f->fd, p->old + sector + from, length - from, at + sector + from);
     }
 }

@@ -7,8 +7,8 @@
  *
  *   - a crash of the process: the page cache stays, and stays unsynced;
  *   - a loss of power: in each file any part of the unsynced writes is lost, by pages, by
- *     sectors, all or nothing; in files other than LMDB's a sector may be torn; each
- *     directory loses its last changes;
+ *     sectors, all or nothing; a sector may be torn from either end, and a page that was written
+ *     twice may keep the first write; each directory loses its last changes;
  *   - either of them in the middle of an event (medium_freeze): from the chosen call on,
  *     nothing that the process still does has any effect;
  *   - calls that fail (EIO), and a full disk (ENOSPC from the writes that need space);
@@ -44,7 +44,6 @@ struct medium_file {
     struct medium *medium;
     ino_t inode;
     int fd;                             /* the medium's own; it keeps the inode from being reused */
-    bool plain;                         /* not written by LMDB: its sectors may be torn */
     struct medium_undo unsynced, after; /* after: changes since the freeze */
 };
 
