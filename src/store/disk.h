@@ -2,7 +2,7 @@
  * `done` callback runs later on the core thread.
  *
  * In production, the disk is a thread (lifecycle/committer.h) that runs the jobs and merges queued appends into one
- * LMDB commit (group commit). The simulation runs the same jobs under a virtual clock and injects faults.
+ * commit (group commit). The simulation runs the same jobs under a virtual clock and injects faults.
  *
  * Appends, truncations and resets never report a failure, because libraft's error paths are not safe. If the disk is
  * full, the job is retried until there is space, and any other failure terminates the process. The one exception is

@@ -12,7 +12,8 @@
     X(record_damaged) X(log_shortened) X(append_full) X(write_failed) X(ballast_released) \
     X(ballast_refilled) X(keyframe_damaged) X(keyframe_full) X(backfill_noted) X(scrub_segment) \
     X(scrub_keyframe) X(scrub_gave_way) X(beginning_dropped) X(segment_compressed) \
-    X(keyframe_compressed) X(segment_salvaged) X(segment_patched) X(end_damaged) X(newest_abandoned)
+    X(keyframe_compressed) X(segment_salvaged) X(segment_patched) X(end_damaged) X(newest_abandoned) \
+    X(wal_recovered) X(wal_torn)
 /* clang-format on */
 
 enum store_mark {

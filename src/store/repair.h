@@ -9,7 +9,7 @@
 
 #include "store/store.h"
 
-struct chain_link; /* Both are defined in log/record.h. */
+struct chain_link; /* It is defined in log/record.h. */
 struct record_base;
 
 /* --- Notes of damage (damage.c) --- */
@@ -156,12 +156,14 @@ struct log_patch {
     uint64_t generation; /* The patch fails with E_BUSY unless store_generation is still this. */
 };
 /* Writes, verifies and installs the new file. It has the threading rules and errors of store_rewrite. A patch that
- * reaches the newest segment, or goes beyond it, has those of store_append. */
+ * reaches the newest segment, or goes beyond it, has those of store_append, and needs an empty write-ahead log (see
+ * store_roll) unless the end is damaged. */
 int store_patch(struct store *s, const struct log_patch *patch, struct error *err);
 /* Works like store_drop_before for the entry after `base`, but also if the dropped entries are damaged. */
 int store_begin_after(struct store *s, const struct record_base *base, struct error *err);
-/* Checks the pages that the next append will use, and starts a new segment if they are damaged or the file has been
- * deleted. Every append does so too, and it has the same threading rules. */
+/* Checks the pages that the next commit will use, and starts a new segment if they are damaged or the file has been
+ * deleted. Every commit to the segment does so too. It then makes a checkpoint, and rewrites the write-ahead log if
+ * that is damaged. It has the same threading rules as store_append. */
 int store_check_newest(struct store *s, struct error *err);
 
 /* Replaces the term and vote, which may be damaged, in a closed copy of a directory on which no master will run. */

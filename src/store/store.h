@@ -21,6 +21,8 @@
  *                    Appends go to the newest. The others are not modified, unless a truncation makes one of
  *                    them the newest. store_rewrite replaces a segment with a new file, and so does compression
  *                    (compression/compressor.h), which keeps the name.
+ *   wal              The write-ahead log, with the entries after the newest segment (log/wal.h). It exists only
+ *                    while a master runs, and after a crash.
  *   log/N.reset      The new log of an unfinished store_reset, which the next store_open completes.
  *   log/N.first      Marks the segments before N.mdb as dropped while their files are being deleted.
  *   keyframes/R.mdb  Snapshots of the whole state, named after their revision (keyframe/keyframe.h). They
@@ -46,8 +48,9 @@
  * payload). Every master computes it independently, so equal logs have equal chains. An entry from which old values
  * were erased stores the chain value of the original entry (proto/log/erased_entry.h).
  *
- * LMDB commits are atomic, so a record that fails its checksum or breaks the chain is damaged, never a torn write. It
- * is reported with its segment and index, never returned to a reader, and noted for repair (repair.h).
+ * LMDB commits are atomic, and the write-ahead log recognizes its incomplete frames, so a record that fails its
+ * checksum or breaks the chain is damaged, never a torn write. It is reported with its file and index, never returned
+ * to a reader, and noted for repair (repair.h).
  *
  * LMDB trusts its pages and may crash on damaged ones. Therefore:
  *   - store_open reads the end of the log (the last 64 MiB of the newest segment, and the boundaries between the
@@ -160,10 +163,16 @@ struct log_bounds store_bounds(const struct store *s);
 
 /* Appends the records atomically and durably. Their indexes must continue the log and their terms must not decrease, or
  * the result is E_INVALID. Returns E_TOOBIG for more than 64 MiB in one entry or 256 MiB in one call. E_FULL means that
- * nothing was written and the call can be retried. After E_IO, the log cannot be written until the store is
- * reopened. */
+ * the log is unchanged and the call can be retried, although a crash may bring the records back. After E_IO, the log
+ * cannot be written until the store is reopened. */
 int store_append(struct store *s, const struct record *records, size_t n, struct error *err);
-/* These functions return the latency histograms, in microseconds, of the LMDB commits (including their sync) and of
+/* Lets later appends use the write-ahead log. Any thread may call it, once the cluster can no longer be rolled back to
+ * a version without that file. */
+void store_use_wal(struct store *s);
+/* Moves all entries into the segments and deletes the write-ahead log, for a clean stop. Nothing is lost if it fails.
+ * It has the same threading rules as store_append. */
+int store_remove_wal(struct store *s, struct error *err);
+/* These functions return the latency histograms, in microseconds, of the commits (including their sync) and of
  * whole store_append calls. Any thread may read them. */
 const struct histogram *store_commit_times(const struct store *s);
 const struct histogram *store_append_times(const struct store *s);
@@ -176,7 +185,8 @@ int store_truncate(struct store *s, uint64_t from_index, struct error *err);
  * for a master whose branch of the log was abandoned. Nothing else may use the store meanwhile, and the call must be
  * repeated if it is interrupted. */
 int store_rewind(struct store *s, uint64_t index, struct error *err);
-/* Starts a new segment, unless the newest one is empty. It has the same threading rules and errors as store_append. */
+/* Starts a new segment, unless the newest one is empty, and overwrites the write-ahead log. It has the same threading
+ * rules and errors as store_append. */
 int store_roll(struct store *s, struct error *err);
 /* store_rewrite rewrites the segment that contains entry `index`. For each record, `fn` appends the new payload to
  * `out`, or appends nothing to keep the old one. `chain` is the hash chain value after the record, which the new

@@ -12,6 +12,7 @@
 #include "base/list.h"
 #include "base/mem.h"
 #include "store/discard.h"
+#include "store/record_base.h"
 #include "store/store.h"
 #include "store/sync_times.h"
 
@@ -29,6 +30,7 @@ struct block_file;
 struct salvage;
 struct small_file;
 struct store_damage;
+struct wal_view;
 
 struct segment {
     uint64_t first; /* The index of the segment's first record, which is also its file name. */
@@ -67,6 +69,20 @@ struct segment {
 struct hard_state {
     int fd;
     uint64_t sequence, term, vote;
+};
+
+/* The state of the write-ahead log (log/wal.h). Apart from `path`, `view` and `is_wanted`, only the writer uses it. */
+struct wal {
+    char *path;
+    struct wal_view *view; /* It is NULL if there are no entries, and is guarded by store->lock. */
+    atomic_bool is_wanted; /* See store_use_wal. */
+    int fd;                /* It is -1 if there is no file. */
+    bool is_retired;  /* The file takes no more entries, because a start might not find them. */
+    bool must_settle; /* After a failure, the next append begins with log_settle. */
+    uint32_t generation;
+    unsigned blocks, next_block;
+    unsigned used_blocks; /* The blocks from this one on hold no records of any generation. */
+    unsigned retry_in;    /* The number of commits until the next attempt to create the file. */
 };
 
 struct store {
@@ -129,6 +145,9 @@ struct store {
     bool
         may_trim; /* A segment was opened since the open segments were last found within their limits. */
     struct log_bounds bounds;
+    /* The last entry of the newest segment. The write-ahead log has the rest. Only the writer uses this field. */
+    struct record_base segment_end;
+    struct wal wal;
     _Atomic uint64_t appended_bytes;
     /* Whether last_time_ms is valid. Only the writer uses this flag and last_time_ms. */
     bool last_time_known;
@@ -156,6 +175,17 @@ int store_remove_leftovers(const char *dir, const char *suffix, struct error *er
 
 /* Returns whether `path` still names the open file. */
 bool store_file_is_at(int fd, const char *path);
+
+/* --- identity.c --- */
+MUST_CHECK int identity_read(const char *dir, struct store_identity *out, struct error *err);
+/* Durably sets or removes the mark which says that the directory may have compressed files. A directory whose identity
+ * cannot be read counts as marked. */
+int identity_set_compressed(struct store *s, bool compressed, struct error *err);
+bool identity_is_compressed(const struct store *s);
+/* These functions durably change, and read, the mark which says that the directory has a write-ahead log. An identity
+ * that is missing or not understood has no mark, and is reported by those who need it. */
+int identity_set_wal(struct store *s, bool has_wal, struct error *err);
+int identity_get_wal(const struct store *s, bool *has_wal, struct error *err);
 
 /* --- wipe.c --- */
 /* Overwrites an open file with zeros after it has been deleted, unless it has another hard link or another process is

@@ -40,7 +40,7 @@ static void search_file(struct str bytes)
     struct buf file = BUF_INIT;
     struct digest chain = {0};
     buf_append(&file, bytes.p, bytes.n);
-    struct salvage *v = salvage_search(&file, FIRST, LAST);
+    struct salvage *v = salvage_search(&file, (struct str){0}, FIRST, LAST);
     for (uint64_t last = 0, index; (index = salvage_next(v, last + 1)); last = index) {
         const struct str found = salvage_record(v, index);
         struct record record;

@@ -1,5 +1,6 @@
 #include "history/repair/startable.h"
 
+#include "base/mem.h"
 #include "base/trace.h"
 #include "history/index/chunk_file.h"
 #include "history/repair/loss.h"
@@ -226,6 +227,17 @@ int repair_check_start(struct store *s, unsigned voters, bool has_sources, struc
     return rc ? rc : startable_finish(s, err);
 }
 
+/* The cut writes the newest segment again without its damaged bytes, which may be the only hint at what was lost. */
+static void note_damaged_objects(struct store *s, uint64_t last)
+{
+    struct segment_state newest;
+    if (!last || store_examine(s, last, &newest, NULL)) return;
+    while (newest.hole_count && newest.holes[newest.hole_count - 1].last >= last)
+        newest.hole_count--;
+    loss_keep_names(s, newest.holes, newest.hole_count);
+    mem_free(newest.holes);
+}
+
 /* The record is saved before the cut, after which nothing else shows how long the log was. */
 int repair_close_end(struct store *s, struct error *err)
 {
@@ -249,6 +261,7 @@ int repair_close_end(struct store *s, struct error *err)
     if ((rc = repair_record_save(s, &record, err))) return rc;
     trace_warn("repair", "the end of the log is damaged; its last readable entry is %" PRIu64,
                last);
+    note_damaged_objects(s, last);
     if (!newest_keyframe(s, &revision, &keyframe, NULL) && keyframe.index > last)
         return startable_join(s, &keyframe, err);
     return startable_cut(s, last, err);

@@ -124,7 +124,7 @@ static void disk_speed_tick(struct core *core)
                            "%d ms. %s",
                            c->slow_ms, SYNC_SLOW_MS,
                            c->stands_back ? "It leaves the leadership to masters with faster disks"
-                                          : "A write that needs this disk waits for two syncs, and "
+                                          : "A write that needs this disk waits for a sync, and "
                                             "an election for about six");
 }
 

@@ -8,8 +8,10 @@ void directory_format_tick(struct directory_format *d, struct core *core)
     if (format <= feature_level(FEATURE_ERASURES) || format <= d->marked ||
         core_now_ms(core) < d->retry_ms)
         return;
-    if (store_identity_raise_format(core->store, format, NULL))
+    if (store_identity_raise_format(core->store, format, NULL)) {
         d->retry_ms = core_now_ms(core) + RETRY_MS;
-    else
-        d->marked = format;
+        return;
+    }
+    d->marked = format;
+    if (level_has_feature(format, FEATURE_WAL)) store_use_wal(core->store);
 }

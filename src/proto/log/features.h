@@ -17,7 +17,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { LEVEL_FIRST = 1, LEVEL_NEWEST = 11 };
+enum { LEVEL_FIRST = 1, LEVEL_NEWEST = 12 };
 
 enum feature {
     FEATURE_NOMINATION,
@@ -42,6 +42,7 @@ enum feature {
     FEATURE_API_1_37,
     FEATURE_NODE_IDENTITIES,
     FEATURE_SERVICE_RANGE_SIZES,
+    FEATURE_WAL,
     FEATURE_COUNT
 };
 
@@ -113,6 +114,9 @@ static const struct feature_row feature_table[FEATURE_COUNT] = {
     /* The setting service-cluster-ip-range may have any size that Kubernetes accepts. An older master would ignore all
      * stored settings. */
     [FEATURE_SERVICE_RANGE_SIZES] = {.level = 12, .announced = ANNOUNCED_BY_ALL_MASTERS},
+    /* Masters may keep their newest entries in a write-ahead log (store/log/wal.h). An older version could not open the
+     * directory of a master that runs or has crashed, so that would prevent a rollback. */
+    [FEATURE_WAL] = {.level = 12},
 };
 
 static inline uint64_t feature_level(enum feature f)

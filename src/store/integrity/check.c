@@ -1,5 +1,6 @@
 #include "store/integrity/check.h"
 
+#include "store/log/wal_view.h"
 #include "store/marks.h"
 
 #include <errno.h>
@@ -309,6 +310,32 @@ int check_segment(struct store *s, const void *ctx, struct check_result *out, st
         int rc = check_file(s, job, out, err);
         if (!rc || !existed || stat(path, &after) || before.st_ino == after.st_ino) return rc;
     }
+}
+
+/* The records were checked when the file was loaded, so only the hash chain and the gaps remain. */
+int check_wal(struct store *s, struct check_result *out, struct error *err)
+{
+    struct check_result result = {0};
+    struct wal_view *wal = NULL;
+    struct reader r;
+    int rc = wal_view_hold(s, UINT64_MAX, &wal, err);
+    wal_view_release(wal);
+    if (rc || !wal || (rc = reader_begin(s, UINT64_MAX, &r, err))) return rc;
+    if (r.wal) rc = reader_point(&r, r.segment_last, &result.last, err);
+    for (uint64_t index = r.segment_last + 1; !rc && index <= r.last; index++) {
+        struct record record;
+        struct digest previous;
+        if ((rc = reader_get(&r, index, &record, &previous, err))) break;
+        if (!digest_equal(&previous, &result.last.chain))
+            rc = error_set(err, E_CORRUPT,
+                           "wal: entry %" PRIu64 ": does not continue the hash chain", index);
+        result.last =
+            (struct record_base){.index = index, .chain = record_chain(&previous, &record)};
+        result.records++;
+    }
+    reader_end(&r);
+    if (out) *out = result;
+    return rc;
 }
 
 int check_agreement(const struct store *s, uint64_t committed, uint64_t term, struct error *err)

@@ -51,3 +51,6 @@ int check_log(struct store *s, const struct log_holes *accepted, struct store_fi
 typedef int probe_fn(struct store *s, const void *ctx, struct check_result *out, struct error *err);
 int store_probe_run(struct store *s, const char *name, probe_fn *fn, const void *ctx,
                     struct check_result *out, struct error *err);
+/* Checks that the entries of the write-ahead log are readable and continue the newest segment, which must be safe to
+ * read. `out` may be NULL. */
+int check_wal(struct store *s, struct check_result *out, struct error *err);

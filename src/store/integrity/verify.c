@@ -1,6 +1,7 @@
 /* Implements store_verify, which reads everything in a data directory and reports all damage. */
 #include "store/integrity/check.h"
 #include "store/keyframe/keyframe_internal.h"
+#include "store/log/wal.h"
 #include "store/state/state_internal.h"
 
 #include <inttypes.h>
@@ -26,6 +27,14 @@ static struct verify_name *verify_names(struct store *s, size_t *n)
     return names;
 }
 
+static void verify_report(struct store_findings *f, const char *name, const struct check_result *r)
+{
+    char line[160];
+    snprintf(line, sizeof line, "%s: %" PRIu64 " entries, up to %" PRIu64, name, r->records,
+             r->last.index);
+    if (f->report) f->report(f->ctx, false, line);
+}
+
 /* Checks one segment and reports the result. If *known is set, *end is where the previous segment ended, and the
  * boundary between the two is checked too. *known and *end are updated for the next segment. */
 static void verify_segment(struct store *s, const struct check_job *job, bool *known,
@@ -33,7 +42,6 @@ static void verify_segment(struct store *s, const struct check_job *job, bool *k
 {
     struct check_result result = {0};
     struct error err = {0};
-    char line[160];
     const struct segment *seg = job->segment;
     int rc = store_probe_run(s, seg->name, check_segment, job, &result, &err);
     rc = check_disk(seg, rc, &err);
@@ -48,13 +56,20 @@ static void verify_segment(struct store *s, const struct check_job *job, bool *k
         store_findings_add(f, E_CORRUPT, joint.text);
         rc = E_CORRUPT;
     }
-    if (!rc) {
-        snprintf(line, sizeof line, "%s: %" PRIu64 " entries, up to %" PRIu64, seg->name,
-                 result.records, result.last.index);
-        if (f->report) f->report(f->ctx, false, line);
-    }
+    if (!rc) verify_report(f, seg->name, &result);
     *end = result.last;
     *known = whole && result.whole_end;
+}
+
+static void verify_wal(struct store *s, struct store_findings *f)
+{
+    struct check_result result = {0};
+    struct error err = {0};
+    /* A store that was opened only for this check has not loaded the file. */
+    int rc = s->read_only ? wal_open(s, &err) : 0;
+    if (!rc) rc = check_wal(s, &result, &err);
+    store_findings_add(f, rc, err.text);
+    if (!rc && result.records) verify_report(f, "wal", &result);
 }
 
 int check_log(struct store *s, const struct log_holes *accepted, struct store_findings *f)
@@ -75,6 +90,7 @@ int check_log(struct store *s, const struct log_holes *accepted, struct store_fi
         mem_free(names[i].path);
     }
     mem_free(names);
+    if (known) verify_wal(s, f);
     return f->count > before ? f->worst.code : 0;
 }
 

@@ -214,6 +214,9 @@ static void *committer_main(void *arg)
         committer_answer(c, jobs, status);
         if (!c->disk.store->no_sync) committer_refill(c);
     }
+    struct error err = {0};
+    if (store_remove_wal(c->disk.store, &err))
+        trace_info("store", "keeping the write-ahead log for the next start: %s", err.text);
     return NULL;
 }
 

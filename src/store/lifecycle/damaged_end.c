@@ -59,8 +59,10 @@ static int find_end(struct store *s, bool is_suspect, uint64_t *last, struct err
     if (rc) return rc;
     uint64_t end = r.last,
              expected = s->committed > s->expected_last ? s->committed : s->expected_last;
+    /* The write-ahead log may be older than a deleted segment, so it does not count here. */
+    const uint64_t segment_last = r.segment_last;
     reader_end(&r);
-    if (s->noted_newest > end && s->noted_newest > newest->first)
+    if (s->noted_newest > segment_last && s->noted_newest > newest->first)
         return error_set(err, E_CORRUPT, "log/%020" PRIu64 ".mdb: the file was deleted",
                          s->noted_newest);
     if (expected > end)
@@ -68,7 +70,8 @@ static int find_end(struct store *s, bool is_suspect, uint64_t *last, struct err
                          "log: ends at entry %" PRIu64 ", but entry %" PRIu64 " was committed", end,
                          expected);
     *last = end;
-    return store_load_bounds(s, err);
+    rc = check_wal(s, NULL, err);
+    return rc ? rc : store_load_bounds(s, err);
 }
 
 static void expect_entry(struct store *s, uint64_t index)
@@ -87,7 +90,8 @@ static int load_salvaged_bounds(struct store *s, struct error *err)
         int rc = store_load_bounds(s, err);
         if (rc != E_CORRUPT) return rc;
         if (s->count == 1) {
-            store_set_bounds(s, &(struct record_base){.index = newest->first - 1});
+            s->segment_end = (struct record_base){.index = newest->first - 1};
+            store_set_bounds(s, &s->segment_end);
             return 0;
         }
         if (s->read_only)
@@ -119,9 +123,9 @@ int damaged_end_load(struct store *s, bool is_suspect, struct error *err)
 int store_end_at(struct store *s, uint64_t last, struct error *err)
 {
     const struct log_bounds bounds = store_bounds(s);
-    int rc = last < bounds.last_index
-                 ? floor_raise(s, (struct log_position){bounds.last_term, bounds.last_index}, err)
-                 : 0;
+    int rc = log_settle(s, err);
+    if (!rc && last < bounds.last_index)
+        rc = floor_raise(s, (struct log_position){bounds.last_term, bounds.last_index}, err);
     if (!rc && last < store_committed_get(s)) store_committed_set(s, last);
     if (!rc) rc = log_truncate_damaged(s, last, err);
     assert(rc || !s->end_is_damaged);
@@ -134,7 +138,8 @@ int store_continue_after(struct store *s, const struct record_base *keyframe, st
 {
     struct log_run run = {0};
     const struct log_range before = {1, keyframe->index - 1};
-    int rc = 0;
+    int rc = log_settle(s, err);
+    if (rc) return rc;
     /* The log's own entries from that index on belong to an older leader. */
     if (keyframe->index <= store_bounds(s).last_index) {
         rc = store_read_backward(s, before, 0, &run, err);

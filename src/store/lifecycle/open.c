@@ -2,6 +2,7 @@
  * before any of it is served. */
 #include "store/integrity/check.h"
 #include "store/lifecycle/damaged_end.h"
+#include "store/log/wal.h"
 #include "store/marks.h"
 #include "store/state/state_internal.h"
 
@@ -265,6 +266,7 @@ static int store_load_log(struct store *s, struct error *err)
     if (!rc) rc = segments_scan(s, err);
     if (!rc) rc = store_sync_found(s, err);
     if (!rc) rc = store_check_end(s, &(uint64_t){0}, err);
+    if (!rc) rc = check_wal(s, NULL, err);
     if (!rc) rc = store_load_bounds(s, err);
     if (!rc) rc = hard_state_open(s, err);
     if (!rc) rc = check_agreement(s, s->committed, s->hard_state.term, err);
@@ -304,8 +306,9 @@ static int store_load(struct store *s, const struct store_options *options, stru
     if (!rc) rc = store_prepare(s, options->create, err);
     if (!rc && options->check_only) rc = committed_open(s, err);
     if (rc || options->check_only) return rc;
-    if (options->log_only) return store_load_log_only(s, options->accepts_losses, err);
-    rc = s->repairs ? store_load_for_repair(s, err) : store_load_log(s, err);
+    rc = wal_open(s, err);
+    if (options->log_only) return rc ? rc : store_load_log_only(s, options->accepts_losses, err);
+    if (!rc) rc = s->repairs ? store_load_for_repair(s, err) : store_load_log(s, err);
     /* A read-only store retries once, because a running master may have truncated the log in the meantime. */
     if ((rc == E_CORRUPT || rc == E_NOTFOUND) && s->read_only) rc = store_load_log(s, err);
     if (!rc && !s->read_only && !s->no_sync) space_ballast_fill(s);
@@ -330,6 +333,7 @@ int store_open(struct store **out, const struct store_options *options, struct e
     s->dir = mem_strdup(options->dir);
     s->log_dir = mem_printf("%s/log", s->dir);
     s->keyframe_dir = mem_printf("%s/keyframes", s->dir);
+    s->wal.path = mem_printf("%s/wal", s->dir);
     s->read_only = options->read_only || options->check_only || options->log_only;
     s->check_later = options->check_later && s->read_only && store_is_stopped(s);
     s->no_sync = options->no_sync;
@@ -339,7 +343,7 @@ int store_open(struct store **out, const struct store_options *options, struct e
     s->second_votes = options->second_votes;
     s->segment_bytes = options->segment_bytes ? options->segment_bytes : SEGMENT_BYTES;
     s->ballast_bytes = options->ballast_bytes ? options->ballast_bytes : BALLAST_BYTES;
-    s->lock_fd = s->committed_fd = s->hard_state.fd = -1;
+    s->lock_fd = s->committed_fd = s->hard_state.fd = s->wal.fd = -1;
     int rc = options->create && !s->read_only ? files_make_dir(s->dir, err) : 0;
     if (!rc) rc = store_load(s, options, err);
     if (rc) {
@@ -353,6 +357,7 @@ int store_open(struct store **out, const struct store_options *options, struct e
 void store_close(struct store *s)
 {
     if (!s) return;
+    wal_close(s);
     segments_close(s);
     store_wipe_waiting(s);
     while (s->unwiped_count) close(s->unwiped[--s->unwiped_count]);
@@ -376,5 +381,6 @@ void store_close(struct store *s)
     mem_free(s->dir);
     mem_free(s->log_dir);
     mem_free(s->keyframe_dir);
+    mem_free(s->wal.path);
     mem_free(s);
 }

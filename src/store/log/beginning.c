@@ -4,6 +4,7 @@
  * when N.mdb exists, so one rename drops them all. Neither a reader nor a restart after a crash can therefore find two
  * segments with the same entry. */
 #include "store/log/log_internal.h"
+#include "store/log/wal_view.h"
 #include "store/marks.h"
 #include "store/room.h"
 
@@ -147,11 +148,12 @@ static uint64_t segment_file_bytes(const struct segment *seg)
 }
 
 /* Returns the uncompressed size of a segment. The file of the newest segment is preallocated, so its size would
- * overstate the data in it. The caller holds the lock. */
-static uint64_t segment_bytes(struct segment *seg, bool newest)
+ * overstate the data in it, and the write-ahead log counts toward it. The caller holds the lock. */
+static uint64_t segment_bytes(const struct store *s, struct segment *seg, bool newest)
 {
     struct block_summary summary;
-    if (newest && seg->env) return segment_bytes_used(seg);
+    if (newest && seg->env)
+        return segment_bytes_used(seg) + (s->wal.view ? wal_view_remains(s->wal.view).n : 0);
     if (seg->uncompressed_bytes) return seg->uncompressed_bytes;
     uint64_t bytes = segment_file_bytes(seg);
     if (!block_file_size_is_possible(bytes) || !block_summary_of(seg->path, &summary)) return bytes;
@@ -161,7 +163,7 @@ static uint64_t segment_bytes(struct segment *seg, bool newest)
 uint64_t log_newest_bytes(struct store *s)
 {
     pthread_mutex_lock(&s->lock);
-    uint64_t bytes = s->count ? segment_bytes(s->segments[s->count - 1], true) : 0;
+    uint64_t bytes = s->count ? segment_bytes(s, s->segments[s->count - 1], true) : 0;
     pthread_mutex_unlock(&s->lock);
     return bytes;
 }
@@ -170,7 +172,8 @@ uint64_t store_log_bytes(struct store *s)
 {
     uint64_t bytes = 0;
     pthread_mutex_lock(&s->lock);
-    for (size_t i = 0; i < s->count; i++) bytes += segment_bytes(s->segments[i], i + 1 == s->count);
+    for (size_t i = 0; i < s->count; i++)
+        bytes += segment_bytes(s, s->segments[i], i + 1 == s->count);
     pthread_mutex_unlock(&s->lock);
     return bytes;
 }
@@ -182,8 +185,9 @@ struct segment_extent store_segment_of(struct store *s, uint64_t index)
     size_t after = s->count;
     while (after && s->segments[after - 1]->first > index) after--;
     if (after)
-        found = (struct segment_extent){s->segments[after - 1]->first,
-                                        segment_bytes(s->segments[after - 1], after == s->count)};
+        found =
+            (struct segment_extent){s->segments[after - 1]->first,
+                                    segment_bytes(s, s->segments[after - 1], after == s->count)};
     pthread_mutex_unlock(&s->lock);
     return found;
 }
@@ -285,7 +289,7 @@ int store_find_bytes(struct store *s, uint64_t bytes, uint64_t *out_index, struc
     uint64_t first = 0, size = 0;
     pthread_mutex_lock(&s->lock);
     for (size_t i = s->count; !first && i-- > 0;) {
-        size = segment_bytes(s->segments[i], i + 1 == s->count);
+        size = segment_bytes(s, s->segments[i], i + 1 == s->count);
         if (size > bytes)
             first = s->segments[i]->first;
         else

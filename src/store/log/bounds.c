@@ -26,6 +26,8 @@ int store_load_bounds(struct store *s, struct error *err)
     int rc = reader_begin(s, UINT64_MAX, &r, err);
     if (rc) return rc;
     rc = reader_point(&r, r.last, &last, err);
+    if (!rc && !s->read_only && !r.wal) s->segment_end = last;
+    if (!rc && !s->read_only && r.wal) rc = reader_point(&r, r.segment_last, &s->segment_end, err);
     reader_end(&r);
     if (!rc) store_set_bounds(s, &last);
     return rc;

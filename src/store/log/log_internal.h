@@ -108,6 +108,10 @@ struct reader {
     /* A damaged segment has a salvage instead of a transaction, and may lack its base record. */
     const struct salvage *salvage;
     bool lacks_base;
+    /* The newest segment is continued by the write-ahead log, which has the entries after `segment_last`. `wal` is NULL
+     * if it has none. */
+    struct wal_view *wal;
+    uint64_t segment_last;
 
     /* The remaining fields are for a compressed segment, which has no `txn`. */
     bool compressed;
@@ -176,6 +180,9 @@ void store_set_bounds(struct store *s, const struct record_base *last);
 /* Describes an LMDB write failure in `err`. After any failure other than a full disk, the environment is unusable. */
 int log_failed(struct store *s, int rc, struct error *err, const struct segment *seg,
                const char *what);
+/* Moves the entries of the write-ahead log into the newest segment, and clears that file. Whatever changes the end of
+ * the log, except for an append, does so first. It does nothing while that end is damaged. */
+int log_settle(struct store *s, struct error *err);
 /* Removes the entries after `last`, which must be readable, although the segment that has it is damaged
  * (truncate.c). */
 int log_truncate_damaged(struct store *s, uint64_t last, struct error *err);

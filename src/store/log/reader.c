@@ -1,8 +1,9 @@
-/* Reads records within one short LMDB transaction, from the salvage of a damaged segment, or through
- * reader_compressed.c. */
+/* Reads records within one short LMDB transaction, from the write-ahead log, from the salvage of a damaged segment,
+ * or through reader_compressed.c. */
 #include "store/log/log_internal.h"
 #include "store/log/map_guard.h"
 #include "store/log/salvage.h"
+#include "store/log/wal_view.h"
 #include "store/marks.h"
 
 #include "base/background.h"
@@ -199,15 +200,14 @@ static int reader_read(int (*read)(void *arg), struct map_read *m)
         if (rc != E_CORRUPT || !reader_is_overtaken(r)) return rc;
         reader_detach(r);
         if ((rc = reader_attach(r, m->err))) return rc;
-        if (r->last > last) r->last = last;
+        if (r->last > last || r->wal) r->last = last;
     }
     return reader_give_up(r, m->err);
 }
 
 /* The end is determined before the transaction starts, so that the transaction sees all entries of a sealed segment. */
-static int reader_start(struct store *s, uint64_t index, struct reader *r, struct error *err)
+static int reader_open_segment(struct store *s, uint64_t index, struct reader *r, struct error *err)
 {
-    *r = (struct reader){.s = s};
     int rc = segment_hold(s, index, &r->seg, err);
     if (rc) return rc;
     if (s->repairs) r->end = segment_next_first(s, r->seg);
@@ -215,7 +215,50 @@ static int reader_start(struct store *s, uint64_t index, struct reader *r, struc
     if (!rc && r->base.index + 1 != r->seg->first)
         rc = error_set(err, E_CORRUPT, "%s: its first entry is %" PRIu64, r->seg->name,
                        r->base.index + 1);
-    if (segment_note_damage(s, r->seg, rc, err))
+    return rc;
+}
+
+/* Keeps the view if it continues the segment. A salvage has its records already. While a damaged end is
+ * being cut, a compressed segment may become the newest, and then has no use for them. */
+static int reader_add_wal(struct reader *r, bool is_newest, struct error *err)
+{
+    const bool applies =
+        r->wal && is_newest && !r->salvage && !(r->compressed && r->s->end_is_damaged);
+    const uint64_t last = applies ? wal_view_last(r->wal) : 0;
+    int rc = applies ? wal_view_check_end(r->wal, err) : 0;
+    r->segment_last = r->last;
+    if (!rc && last > r->last && r->compressed)
+        rc = error_set(err, E_CORRUPT, "log: the segment after %s is missing", r->seg->name);
+    if (!rc && last > r->last) {
+        r->last = last;
+    } else {
+        wal_view_release(r->wal);
+        r->wal = NULL;
+    }
+    return rc;
+}
+
+/* The view is taken before the transaction starts, so that the segment has all entries before it. If it is still
+ * current afterwards, the segment has none that replace the view's. */
+static int reader_open(struct store *s, uint64_t index, struct reader *r, struct error *err)
+{
+    for (int i = 0; i < OVERTAKEN_MAX; i++) {
+        *r = (struct reader){.s = s};
+        int rc = wal_view_hold(s, index, &r->wal, err);
+        if (!rc) rc = reader_open_segment(s, index, r, err);
+        if (rc) return rc;
+        const bool is_newest = r->wal && !segment_next_first(s, r->seg);
+        if (!r->wal || wal_view_is_current(s, r->wal)) return reader_add_wal(r, is_newest, err);
+        reader_end(r);
+    }
+    return error_set(err, E_BUSY, "wal: it changes too fast to be read");
+}
+
+static int reader_start(struct store *s, uint64_t index, struct reader *r, struct error *err)
+{
+    int rc = reader_open(s, index, r, err);
+    if (r->seg) segment_note_damage(s, r->seg, rc, err);
+    if (rc)
         reader_end(r);
     else if (r->base_in_map)
         atomic_store_explicit(&r->seg->in_map, (uintptr_t)r->base_in_map, memory_order_relaxed);
@@ -240,15 +283,22 @@ void reader_detach(struct reader *r)
 void reader_end(struct reader *r)
 {
     reader_detach(r);
+    wal_view_release(r->wal);
     if (r->s && r->seg) segment_release(r->s, r->seg);
     *r = (struct reader){0};
+}
+
+static bool reader_is_in_wal(const struct reader *r, uint64_t index)
+{
+    return r->wal && index > r->segment_last;
 }
 
 static int reader_damaged(const struct reader *r, uint64_t index, const char *what,
                           struct error *err)
 {
     store_mark(STORE_MARK_record_damaged);
-    return error_set(err, E_CORRUPT, "%s: entry %" PRIu64 ": %s", reader_name(r), index, what);
+    const char *name = reader_is_in_wal(r, index) ? "wal" : reader_name(r);
+    return error_set(err, E_CORRUPT, "%s: entry %" PRIu64 ": %s", name, index, what);
 }
 
 static int reader_find(struct reader *r, uint64_t index, MDB_val *value, struct error *err)
@@ -277,13 +327,18 @@ static int map_read_record(void *arg)
     return rc;
 }
 
-/* Finds the encoded record in the salvage, and decodes it. */
-static int salvaged_get(struct reader *r, uint64_t index, struct str *bytes, struct record *out,
-                        struct digest *previous, struct error *err)
+static bool reader_is_in_memory(const struct reader *r, uint64_t index)
+{
+    return r->salvage || reader_is_in_wal(r, index);
+}
+
+/* Finds the encoded record in the salvage or in the write-ahead log, and decodes it. */
+static int memory_get(struct reader *r, uint64_t index, struct str *bytes, struct record *out,
+                      struct digest *previous, struct error *err)
 {
     const char *what = "missing or damaged";
     if (index > r->last) return error_set(err, E_NOTFOUND, "no entry %" PRIu64, index);
-    *bytes = salvage_record(r->salvage, index);
+    *bytes = r->salvage ? salvage_record(r->salvage, index) : wal_view_record(r->wal, index);
     if (bytes->n && !record_decode(bytes->p, bytes->n, index, out, previous, &what)) return 0;
     return reader_damaged(r, index, what, err);
 }
@@ -304,9 +359,9 @@ int reader_get(struct reader *r, uint64_t index, struct record *out, struct dige
     struct map_read m = {.r = r, .err = err, .index = index, .record = out, .previous = previous};
     struct chain_link link = {0};
     struct str bytes;
-    int rc = r->salvage      ? salvaged_get(r, index, &bytes, out, previous, err)
-             : r->compressed ? compressed_get(r, index, previous != NULL, &link, err)
-                             : reader_read(map_read_record, &m);
+    int rc = reader_is_in_memory(r, index) ? memory_get(r, index, &bytes, out, previous, err)
+             : r->compressed               ? compressed_get(r, index, previous != NULL, &link, err)
+                                           : reader_read(map_read_record, &m);
     if (rc) return reader_note(r, index, rc, err);
     if (r->compressed) *out = link.record;
     if (r->compressed && previous) *previous = link.previous;
@@ -352,9 +407,10 @@ int reader_copy(struct reader *r, uint64_t index, struct buf *out, struct record
     struct map_read m = {
         .r = r, .err = err, .index = index, .copy = out, .record = record, .previous = previous};
     struct str bytes;
-    int rc = r->salvage ? salvaged_get(r, index, &bytes, record, previous, err)
-                        : reader_read(map_read_copy, &m);
-    if (rc || !r->salvage) return reader_note(r, index, rc, err);
+    const bool is_in_memory = reader_is_in_memory(r, index);
+    int rc = is_in_memory ? memory_get(r, index, &bytes, record, previous, err)
+                          : reader_read(map_read_copy, &m);
+    if (rc || !is_in_memory) return reader_note(r, index, rc, err);
     buf_append(out, bytes.p, bytes.n);
     record->payload.p = out->data + out->len - record->payload.n;
     return 0;

@@ -4,6 +4,7 @@
  * architecture. */
 #pragma once
 
+#include "store/record_base.h"
 #include "store/store.h"
 
 enum { RECORD_FORMAT = 1, RECORD_MAX = 64 << 20 };
@@ -16,15 +17,6 @@ struct record_header {
     int64_t time_ms;
     uint64_t length; /* The length of the payload. */
     struct digest previous;
-};
-
-/* The index, term and hash chain value of one entry. Each segment stores this at key 0 for the entry before its first
- * record. */
-struct record_base {
-    uint32_t crc;
-    uint32_t format;
-    uint64_t index, term;
-    struct digest chain;
 };
 
 static inline size_t record_size(const struct record *r)

@@ -156,7 +156,15 @@ static void search_blocks(struct salvage *v)
     search_from(v, searched);
 }
 
-struct salvage *salvage_search(struct buf *file, uint64_t first, uint64_t last)
+static void search_wal(struct salvage *v, struct str records)
+{
+    if (v->file.len % 2) buf_putc(&v->file, 0);
+    size_t searched = v->file.len;
+    buf_append(&v->file, records.p, records.n);
+    search_from(v, searched);
+}
+
+struct salvage *salvage_search(struct buf *file, struct str wal, uint64_t first, uint64_t last)
 {
     struct salvage *v = mem_new(struct salvage);
     struct chain_link link;
@@ -164,6 +172,7 @@ struct salvage *salvage_search(struct buf *file, uint64_t first, uint64_t last)
     *file = (struct buf){0};
     search_from(v, 0);
     if (v->intact.count <= 1) search_blocks(v);
+    if (wal.n) search_wal(v, wal);
     choose_records(&v->intact);
     if (v->has_base) return v;
     v->base.index = first - 1;
@@ -185,12 +194,13 @@ static bool read_range(int fd, char *place, size_t n, size_t offset)
     return true;
 }
 
-static int read_file(int fd, const char *name, struct buf *out, bool *has_errors, struct error *err)
+int salvage_read_file(int fd, const char *name, size_t limit, struct buf *out, bool *has_errors,
+                      struct error *err)
 {
     enum { STEP = 1 << 20, PAGE = 4096 };
     struct stat st;
     if (fstat(fd, &st)) return files_errno(err, "read the size of", name);
-    size_t size = (size_t)st.st_size, unreadable = 0;
+    size_t size = (size_t)st.st_size < limit ? (size_t)st.st_size : limit, unreadable = 0;
     char *bytes = memset(buf_reserve(out, size), 0, size);
     out->len = size;
     for (size_t at = 0; at < size; at += STEP) {
@@ -207,14 +217,14 @@ static int read_file(int fd, const char *name, struct buf *out, bool *has_errors
     return 0;
 }
 
-int salvage_open(int fd, const char *name, uint64_t first, uint64_t last, struct salvage **out,
-                 struct error *err)
+int salvage_open(int fd, const char *name, struct str wal, uint64_t first, uint64_t last,
+                 struct salvage **out, struct error *err)
 {
     buf_auto struct buf file = BUF_INIT;
     bool has_errors = false;
-    int rc = fd < 0 ? 0 : read_file(fd, name, &file, &has_errors, err);
+    int rc = fd < 0 ? 0 : salvage_read_file(fd, name, SIZE_MAX, &file, &has_errors, err);
     if (rc) return rc;
-    *out = salvage_search(&file, first, last);
+    *out = salvage_search(&file, wal, first, last);
     (*out)->has_read_errors = has_errors;
     return 0;
 }

@@ -13,12 +13,15 @@
 
 struct salvage;
 
-/* Searches the bytes of the file, which it takes over, for the entries from `first` to `last`. It does no I/O. */
-struct salvage *salvage_search(struct buf *file, uint64_t first, uint64_t last);
-/* Reads the file and searches it. Sectors that cannot be read count as zeros, unless all are unreadable. A negative
- * `fd` stands for a deleted file. */
-int salvage_open(int fd, const char *name, uint64_t first, uint64_t last, struct salvage **out,
-                 struct error *err);
+/* Searches the bytes of the file, which it takes over, for the entries from `first` to `last`. For the newest segment,
+ * `wal` has the records of the write-ahead log. It does no I/O. */
+struct salvage *salvage_search(struct buf *file, struct str wal, uint64_t first, uint64_t last);
+/* Reads up to `limit` bytes of the file. Pages that cannot be read count as zeros, unless all are unreadable. */
+MUST_CHECK int salvage_read_file(int fd, const char *name, size_t limit, struct buf *out,
+                                 bool *has_errors, struct error *err);
+/* Reads the file in that way and searches it. A negative `fd` stands for a deleted file. */
+int salvage_open(int fd, const char *name, struct str wal, uint64_t first, uint64_t last,
+                 struct salvage **out, struct error *err);
 void salvage_free(struct salvage *v);
 
 /* Gets the description of the entry before the first one. If the file has lost it, the result is false, the term is 0,

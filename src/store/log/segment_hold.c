@@ -1,6 +1,7 @@
 /* Counts references to segments. For the first reader, it checks a segment's pages and then opens it. */
 #include "store/log/log_internal.h"
 #include "store/log/salvage.h"
+#include "store/log/wal_view.h"
 #include "store/marks.h"
 
 #include "base/clock.h"
@@ -150,12 +151,16 @@ static int segment_salvage(struct store *s, struct segment *seg, struct error *e
     assert(s->repairs && seg->refs > 0 && !seg->checking && !seg->salvage);
     struct salvage *salvage = NULL;
     uint64_t last = next_first(s, seg) - 1;
+    struct wal_view *wal = last == UINT64_MAX ? s->wal.view : NULL;
+    if (wal) wal->refs++;
     seg->checking = true;
     pthread_mutex_unlock(&s->lock);
+    const struct str remains = wal ? wal_view_remains(wal) : (struct str){0};
     int fd = seg->deleted_fd >= 0 ? seg->deleted_fd : open(seg->path, O_RDONLY | O_CLOEXEC);
     int rc = fd < 0 && errno != ENOENT
                  ? files_errno(err, "open", seg->name)
-                 : salvage_open(fd, seg->name, seg->first, last, &salvage, err);
+                 : salvage_open(fd, seg->name, remains, seg->first, last, &salvage, err);
+    wal_view_release(wal);
     if (fd >= 0 && fd != seg->deleted_fd) close(fd);
     pthread_mutex_lock(&s->lock);
     seg->checking = false;

@@ -1,6 +1,7 @@
 /* Installs the file of a patch (store/repair.h) in the log. One rename replaces the damaged segment, or adds a missing
  * one, so a crash leaves the log either as it was or repaired. */
 #include "store/log/log_internal.h"
+#include "store/log/wal.h"
 #include "store/marks.h"
 
 #include <assert.h>
@@ -127,7 +128,10 @@ static int patching_run(struct store *s, const struct log_patch *patch, bool beg
     store_mark(STORE_MARK_segment_patched);
     if (!reaches_end) return 0;
     s->last_time_known = false;
-    rc = store_load_bounds(s, err);
+    /* The new file has those entries of the write-ahead log that are to stay. */
+    rc = wal_clear(s, err);
+    const int loaded = store_load_bounds(s, rc ? NULL : err);
+    if (!rc) rc = loaded;
     return rc ? rc : committed_note_newest(s, patch->scope.first, err);
 }
 
@@ -139,18 +143,18 @@ int store_patch(struct store *s, const struct log_patch *patch, struct error *er
     return rc;
 }
 
-/* An empty segment that is being written cannot be read any more, but the bounds describe its base. */
+/* An empty segment that is being written cannot be read any more, but `segment_end` describes its base. */
 int segment_patch_newest(struct store *s, uint64_t last, struct error *err)
 {
     pthread_mutex_lock(&s->rewriting);
     pthread_mutex_lock(&s->lock);
-    const struct log_bounds bounds = s->bounds;
     struct log_patch patch = {.scope = {s->segments[s->count - 1]->first, last},
                               .generation = s->generation};
     pthread_mutex_unlock(&s->lock);
-    if (last == bounds.last_index && last < patch.scope.first) {
-        patch.base_term = bounds.last_term;
-        patch.base_chain = &bounds.chain;
+    const struct record_base base = s->segment_end;
+    if (last == s->bounds.last_index && base.index + 1 == patch.scope.first) {
+        patch.base_term = base.term;
+        patch.base_chain = &base.chain;
     }
     bool was_damaged = atomic_exchange(&s->end_is_damaged, true);
     int rc = patching_run(s, &patch, false, err);

@@ -1,6 +1,7 @@
 /* Truncates and resets the log. Only the thread that appends may do so. */
 #include "base/expensive.h"
 #include "store/log/log_internal.h"
+#include "store/log/wal.h"
 #include "store/marks.h"
 
 #include <assert.h>
@@ -160,8 +161,10 @@ int store_truncate(struct store *s, uint64_t from_index, struct error *err)
                          from_index, first);
     if (from_index <= store_committed_get(s)) return truncate_refuse(from_index, err);
     s->last_time_known = false;
+    int rc = log_settle(s, err);
+    if (rc) return rc;
     if (truncate_meets_damage(s, from_index)) return log_truncate_damaged(s, from_index - 1, err);
-    int rc = truncate_files(s, from_index, err);
+    rc = truncate_files(s, from_index, err);
     struct segment *seg = NULL;
     if (!rc) rc = segment_hold(s, UINT64_MAX, &seg, err);
     if (!rc && seg->blocks) rc = truncate_refuse(from_index, err);
@@ -210,13 +213,15 @@ int store_reset(struct store *s, uint64_t index, uint64_t term, const struct dig
             "the log cannot be written because an earlier write failed; restart this master");
     const struct record_base base = {.index = index, .term = term, .chain = *chain};
     s->last_time_known = false;
-    int rc = committed_note_newest(s, 0, err);
+    int rc = log_settle(s, err);
+    if (!rc) rc = committed_note_newest(s, 0, err);
     if (!rc) rc = segment_create(s, &base, ".reset", err);
     pthread_mutex_lock(&s->names);
     s->generation++;
     if (!rc) rc = log_finish_reset(s, err);
     if (!rc) rc = segments_scan(s, err);
     pthread_mutex_unlock(&s->names);
+    if (!rc) rc = wal_clear(s, err); /* A damaged end was not settled. */
     if (!rc) rc = store_load_bounds(s, err);
     assert_expensive(rc || (s->bounds.last_index == index && s->bounds.last_term == term &&
                             digest_equal(&s->bounds.chain, chain)));

@@ -24,10 +24,3 @@ MUST_CHECK int hard_state_decode(const unsigned char *bytes, struct hard_state_v
 /* The size of each of the two copies of the stale-disk evidence in the file `past`. */
 enum { STALE_DISK_SIZE = SMALL_FILE_COPY };
 bool stale_disk_copy_is_intact(const unsigned char *copy);
-
-/* --- identity.c --- */
-MUST_CHECK int identity_read(const char *dir, struct store_identity *out, struct error *err);
-/* Durably sets or removes the mark which says that the directory may have compressed files. A directory whose identity
- * cannot be read counts as marked. */
-int identity_set_compressed(struct store *s, bool compressed, struct error *err);
-bool identity_is_compressed(const struct store *s);

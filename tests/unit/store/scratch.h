@@ -11,7 +11,7 @@
 #include "base/mem.h"
 #include "base/trace.h"
 #include "store/keyframe/keyframe.h"
-#include "store/store.h"
+#include "store/store_internal.h"
 
 #include <fcntl.h>
 #include <ftw.h>
@@ -27,6 +27,7 @@ struct scratch {
     struct store *store;
     struct error err;
     struct store_options options;
+    bool uses_wal;
 };
 
 static int scratch_remove_one(const char *path, const struct stat *st, int type, struct FTW *ftw)
@@ -82,6 +83,9 @@ __attribute__((unused)) static bool scratch_is_child;
 __attribute__((unused)) static void scratch_open(struct scratch *t)
 {
     assert_ok(t, store_open(&t->store, &t->options, &t->err));
+    if (!t->uses_wal || t->store->read_only) return;
+    assert_ok(t, store_identity_set(t->store, &(struct store_identity){"cluster", 1}, &t->err));
+    t->store->wal.is_wanted = true; /* Unlike store_use_wal, this works without syncs too. */
 }
 
 __attribute__((unused)) static void scratch_close(struct scratch *t)
@@ -219,4 +223,15 @@ __attribute__((unused)) static uint64_t dice(uint64_t *seed, uint64_t sides)
     return *seed % sides;
 }
 
+__attribute__((unused)) static int scratch_wal_setup(void **state)
+{
+    if (scratch_setup(state)) return -1;
+    ((struct scratch *)*state)->uses_wal = true;
+    return 0;
+}
+
+#define story_with_wal(name)                                                                       \
+    {                                                                                              \
+#name "_with_wal", name, scratch_wal_setup, scratch_teardown, NULL                         \
+    }
 #define story(name) cmocka_unit_test_setup_teardown(name, scratch_setup, scratch_teardown)

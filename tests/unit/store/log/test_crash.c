@@ -83,7 +83,7 @@ static struct step step_choose(struct store *store, uint64_t *seed)
     struct step s = {.what = APPEND, .index = b.last_index + 1, .last = 0};
     store_hard_state_get(store, &s.term, &vote);
     s.term++;
-    s.last = s.index + dice(seed, 120);
+    s.last = s.index + dice(seed, store->wal.is_wanted && dice(seed, 4) ? 5 : 120);
     if (kind < 3 && n > 0) {
         s.what = CUT;
         s.index = b.last_index - dice(seed, n < 300 ? n : 300);
@@ -184,7 +184,7 @@ static void another_process_reads_while_the_log_grows(void **state)
         _exit(9);
     }
     for (uint64_t n = 11; n <= all; n += 30) {
-        scratch_append(t, n, n + 29 > all ? all : n + 29, 1, 30);
+        scratch_append(t, n, n + 29 > all ? all : n + 29, 1, t->uses_wal ? 6 : 30);
         store_committed_set(t->store, n);
         usleep(500);
     }
@@ -274,6 +274,10 @@ int main(int argc, char **argv)
         story(a_kill_at_any_step_leaves_the_log_before_or_after_it),
         story(another_process_reads_while_the_log_grows),
         story(cursors_in_other_threads_see_a_consistent_prefix),
+        story_with_wal(a_killed_writer_loses_nothing_that_it_acknowledged),
+        story_with_wal(a_kill_at_any_step_leaves_the_log_before_or_after_it),
+        story_with_wal(another_process_reads_while_the_log_grows),
+        story_with_wal(cursors_in_other_threads_see_a_consistent_prefix),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

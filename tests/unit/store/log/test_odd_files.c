@@ -17,7 +17,7 @@ static void expect_salvage(struct scratch *t, const char *path)
 {
     struct salvage *v;
     int fd = open(path, O_RDONLY);
-    assert_ok(t, salvage_open(fd, "segment", 1, 2, &v, &t->err));
+    assert_ok(t, salvage_open(fd, "segment", (struct str){0}, 1, 2, &v, &t->err));
     assert_true(salvage_record(v, 1).n && salvage_record(v, 2).n);
     assert_false(salvage_has_read_errors(v));
     salvage_free(v);

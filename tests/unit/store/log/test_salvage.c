@@ -41,7 +41,7 @@ static void leftovers_of_truncated_entries_are_not_believed(void **state)
         char found[6] = "";
         for (const char *r = rows[i].records; *r; r += r[4] ? 5 : 4)
             chains[(int)r[2]] = put(&file, r[0] - '0', r[1] - '0', r[2], chains[(int)r[3]]);
-        struct salvage *v = salvage_search(&file, 2, 6);
+        struct salvage *v = salvage_search(&file, (struct str){0}, 2, 6);
         assert_null(file.data);
         for (uint64_t n = 2, previous = 1; n <= 6; n++) {
             struct str r = salvage_record(v, n);
@@ -68,7 +68,7 @@ static void the_base_is_found_or_derived_from_the_first_record(void **state)
         file.data[file.len - 1] = 'x';
         buf_putc(&file, 0);
         buf_append(&file, &base, sizeof base);
-        struct salvage *v = salvage_search(&file, 5, 9);
+        struct salvage *v = salvage_search(&file, (struct str){0}, 5, 9);
         assert_int_equal(salvage_base(v, &base), stored == 4);
         assert_true(base.index == 4 && base.term == (stored == 4) &&
                     digest_equal(&base.chain, &link_of(4)->chain));
@@ -86,7 +86,7 @@ static void a_record_may_end_with_the_file_but_not_beyond_it(void **state)
         const struct record r = {.index = 1, .payload = {"ab", n / 2 * 2}};
         record_encode(&r, &(struct digest){0}, buf_reserve(&file, 100));
         file.len = record_size(&r) - n % 2 * 2;
-        struct salvage *v = salvage_search(&file, 1, 1);
+        struct salvage *v = salvage_search(&file, (struct str){0}, 1, 1);
         assert_int_equal(salvage_next(v, 1), n % 2 == 0);
         assert_true(salvage_base(v, &(struct record_base){0}));
         salvage_free(v);
@@ -101,7 +101,7 @@ static void headers_that_claim_the_rest_of_the_file_exhaust_a_budget(void **stat
         const struct record_header h = {.format = RECORD_FORMAT, .index = i, .length = 4000};
         buf_append(&file, &h, sizeof h);
     }
-    struct salvage *v = salvage_search(&file, 1, 100);
+    struct salvage *v = salvage_search(&file, (struct str){0}, 1, 100);
     assert_int_equal(salvage_damaged_payload(v, 16).n, 4000);
     assert_int_equal(salvage_damaged_payload(v, 17).n, 0);
     salvage_free(v);
@@ -152,7 +152,7 @@ static void a_block_without_its_table_counts_once_the_chain_confirms_it(void **s
             put_frame(&file, buf_str(&block));
         }
         file.len -= rows[i].cut;
-        struct salvage *v = salvage_search(&file, 2, 10);
+        struct salvage *v = salvage_search(&file, (struct str){0}, 2, 10);
         for (uint64_t n = 2; n < 10; n++)
             assert_int_equal(salvage_record(v, n).n,
                              n <= rows[i].last ? record_size(&link_of(n)->record) : 0);
@@ -172,21 +172,24 @@ static void unreadable_sectors_count_as_zeros_unless_all_are_unreadable(void **s
     const int errors[] = {EINTR, EIO};
     for (size_t i = 0; i < COUNT_OF(errors); i++) {
         fail_once("pread *", errors[i]);
-        assert_ok(t, salvage_open(fd, "file", 1, 200, &v, &t->err));
+        assert_ok(t, salvage_open(fd, "file", (struct str){0}, 1, 200, &v, &t->err));
         assert_int_equal(recorded_calls(), i ? 4 : 2);
         for (uint64_t n = 1; n <= 120; n++) assert_int_equal(salvage_next(v, n), n);
         assert_false(salvage_has_read_errors(v));
         salvage_free(v);
     }
     fail_once("fstat *", EIO);
-    assert_fails(t, salvage_open(fd, "file", 1, 200, &v, &t->err), E_IO, "the size of file");
+    assert_fails(t, salvage_open(fd, "file", (struct str){0}, 1, 200, &v, &t->err), E_IO,
+                 "the size of file");
     fail_always("pread *", EIO);
-    assert_fails(t, salvage_open(fd, "file", 1, 200, &v, &t->err), E_IO, "cannot read file");
+    assert_fails(t, salvage_open(fd, "file", (struct str){0}, 1, 200, &v, &t->err), E_IO,
+                 "cannot read file");
     assert_int_equal(ftruncate(fd, (1 << 20) + 8192), 0);
     failing_calls_begin((struct failing_calls){"pread *", 1, ENOMEM, true});
-    assert_fails(t, salvage_open(fd, "file", 1, 200, &v, &t->err), E_IO, "cannot read file");
+    assert_fails(t, salvage_open(fd, "file", (struct str){0}, 1, 200, &v, &t->err), E_IO,
+                 "cannot read file");
     failing_calls_begin((struct failing_calls){"pread *", 1, EIO, true});
-    assert_ok(t, salvage_open(fd, "file", 1, 200, &v, &t->err));
+    assert_ok(t, salvage_open(fd, "file", (struct str){0}, 1, 200, &v, &t->err));
     assert_int_equal(recorded_calls(), 4);
     assert_true(salvage_has_read_errors(v));
     assert_int_equal(salvage_previous(v, UINT64_MAX), 120);

@@ -1,6 +1,6 @@
 /* The file `identity` records which master of which cluster owns this data directory, and the directory's format
  * version. */
-#include "store/state/state_internal.h"
+#include "store/store_internal.h"
 
 #include "proto/log/event.h"
 #include "proto/record/layout.h"
@@ -14,6 +14,8 @@ enum {
     /* This bit is added to the format while the directory may have compressed files. Versions without compression take
      * the sum for an unknown format. Unlike the rest of the format, the bit can be removed again. */
     FORMAT_COMPRESSED = 1 << 16,
+    FORMAT_WAL = 1 << 17, /* This bit is added likewise while there is a write-ahead log. */
+    FORMAT_MARKS = FORMAT_COMPRESSED | FORMAT_WAL,
 };
 
 struct identity_file {
@@ -51,7 +53,7 @@ static int identity_read_format(const char *dir, struct store *s, struct store_i
         file.check != identity_crc(&file.identity))
         return error_set(err, E_CORRUPT, "identity: checksum mismatch");
     *format = file.format;
-    uint64_t level = *format & ~(uint64_t)FORMAT_COMPRESSED;
+    uint64_t level = *format & ~(uint64_t)FORMAT_MARKS;
     if (level < STORE_FORMAT_FIRST || level > LEVEL_NEWEST)
         return error_set(
             err, E_UNSUPPORTED,
@@ -86,7 +88,7 @@ static int identity_change_format(struct store *s, uint64_t least, uint64_t set,
     uint64_t format = 0;
     pthread_mutex_lock(&s->identity_lock);
     int rc = identity_read_format(s->dir, s, &now, &format, err);
-    uint64_t bits = format & FORMAT_COMPRESSED, level = format - bits;
+    uint64_t bits = format & FORMAT_MARKS, level = format - bits;
     uint64_t wanted = ((level > least ? level : least) | bits | set) & ~clear;
     if (!rc && wanted != format) rc = identity_write(s, &now, wanted, err);
     pthread_mutex_unlock(&s->identity_lock);
@@ -111,11 +113,31 @@ int store_identity_renumber(struct store *s, uint64_t server_id, struct error *e
 }
 
 /* The directory is synced even if the mark is there already, because the call that wrote it may have failed to. */
+static int identity_set_mark(struct store *s, uint64_t mark, bool is_set, struct error *err)
+{
+    int rc = identity_change_format(s, 0, is_set ? mark : 0, is_set ? 0 : mark, err);
+    return rc || s->no_sync ? rc : files_sync_dir(s->dir, err);
+}
+
 int identity_set_compressed(struct store *s, bool compressed, struct error *err)
 {
-    uint64_t set = compressed ? FORMAT_COMPRESSED : 0;
-    int rc = identity_change_format(s, 0, set, FORMAT_COMPRESSED - set, err);
-    return rc || s->no_sync ? rc : files_sync_dir(s->dir, err);
+    return identity_set_mark(s, FORMAT_COMPRESSED, compressed, err);
+}
+
+int identity_set_wal(struct store *s, bool has_wal, struct error *err)
+{
+    return identity_set_mark(s, FORMAT_WAL, has_wal, err);
+}
+
+int identity_get_wal(const struct store *s, bool *has_wal, struct error *err)
+{
+    struct store_identity now;
+    struct error why = {0};
+    uint64_t format = 0;
+    int rc = identity_read_format(s->dir, NULL, &now, &format, &why);
+    *has_wal = !rc && (format & FORMAT_WAL);
+    if (!rc || rc == E_NOTFOUND || rc == E_CORRUPT || rc == E_UNSUPPORTED) return 0;
+    return error_set(err, rc, "%s", why.text);
 }
 
 bool identity_is_compressed(const struct store *s)
