@@ -48,7 +48,8 @@ struct sim;
     X(JUMP_DROPS, "jump-drops") X(JUMP_SILENT, "jump-silent") X(JUMP_STAYS, "jump-stays") \
     X(FORWARD_SILENT, "forward-silent") X(DELTA_OTHER, "delta-other") \
     X(DEVICE_TWICE, "device-twice") X(CLAIM_EARLY, "claim-early") X(CLAIM_LATE, "claim-late") \
-    X(FOREIGN_WRITE, "foreign-write")
+    X(FOREIGN_WRITE, "foreign-write") \
+    X(UNSYNCED_WAL, "unsynced-wal") X(UNSYNCED_PAGES, "unsynced-pages") X(UNSYNCED_META, "unsynced-meta")
 /* clang-format on */
 enum lie {
 #define X(name, text) LIE_##name,

@@ -183,8 +183,9 @@ void repairs_check_loss(struct sim *s)
              (unsigned long long)first, (unsigned long long)last);
     s->running = NULL;
     s->loses_entry = true;
+    /* A running master has the entries of its write-ahead log in memory, so they are moved into a segment first. */
     for (struct sim_master *m = s->masters; m < s->masters + s->master_count; m++)
-        if (!damage_one_entry(m, index))
+        if (store_check_newest(m->process->store, NULL) || !damage_one_entry(m, index))
             sim_fail(s, "%s lacks entry %llu", m->name, (unsigned long long)index);
     for (const uint64_t end = s->now_us + LOSS_WITHIN_US; !all_report_loss(s, text);
          sim_run(s, LOOK_US))

@@ -96,7 +96,9 @@ void disk_rot(struct sim *s, struct sim_master *m)
     mem_auto char *log = mem_printf("%s/log", m->dir),
                   *keyframes = mem_printf("%s/keyframes", m->dir);
     bool in_log = random_chance(s, 700);
-    mem_auto char *path = disk_pick_file(s, in_log ? log : keyframes, in_log && m->process);
+    mem_auto char *path = in_log && random_chance(s, 250)
+                              ? mem_printf("%s/wal", m->dir)
+                              : disk_pick_file(s, in_log ? log : keyframes, in_log && m->process);
     struct stat st;
     if (!path || stat(path, &st) || st.st_size < 2 * MEDIUM_PAGE) return;
     disk_mark_damaged(m);

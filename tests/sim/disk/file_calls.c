@@ -21,6 +21,7 @@ static struct opened {
     struct medium_file *file; /* NULL: a directory */
     char *dir;
     bool durable; /* O_DSYNC */
+    bool skips_syncs;
 } opened[FILES_MAX];
 static struct sim *intercepted_sim;
 
@@ -61,6 +62,16 @@ void file_calls_close_all(struct medium *md)
         if (opened[fd].medium == md) close(fd);
 }
 
+/* These lies stand for wrong versions of the store, which leave out a sync. LMDB writes its meta pages through a
+ * descriptor with O_DSYNC. */
+static bool lie_skips_syncs(const struct sim *s, const char *path, int flags)
+{
+    const bool is_segment = strstr(path, "/log/") && str_ends(str_of(path), ".mdb");
+    if (s->lie == LIE_UNSYNCED_WAL) return str_ends(str_of(path), "/wal");
+    if (s->lie == LIE_UNSYNCED_META) return is_segment && (flags & O_DSYNC);
+    return s->lie == LIE_UNSYNCED_PAGES && is_segment && !(flags & O_DSYNC);
+}
+
 static int open_on_medium(struct medium *md, const char *path, int flags, unsigned mode)
 {
     bool makes = (flags & O_CREAT) && access(path, F_OK) != 0;
@@ -68,7 +79,8 @@ static int open_on_medium(struct medium *md, const char *path, int flags, unsign
     int fd = (int)syscall(SYS_openat, AT_FDCWD, path, flags & ~O_TRUNC, mode);
     if (fd < 0 || fd >= FILES_MAX) return fd;
     struct opened *o = &opened[fd];
-    *o = (struct opened){.medium = md, .durable = (flags & O_DSYNC) != 0};
+    *o = (struct opened){.medium = md, .skips_syncs = lie_skips_syncs(md->sim, path, flags)};
+    o->durable = (flags & O_DSYNC) && !o->skips_syncs;
     o->file = medium_file_of(md, fd, path);
     if (!o->file) o->dir = mem_strdup(path);
     if (makes) medium_note_change(md, CHANGE_MADE, path, NULL, NULL);
@@ -185,6 +197,7 @@ int fdatasync(int fd)
     if (!o) return (int)syscall(SYS_fdatasync, fd);
     if (medium_before(o->medium, MEDIUM_SYNCS)) return fail_with(EIO);
     o->medium->sim->synced_us += o->medium->sync_us;
+    if (o->skips_syncs) return 0;
     if (o->file)
         medium_synced(o->file);
     else

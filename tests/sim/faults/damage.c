@@ -5,6 +5,7 @@
 
 #include "base/files.h"
 #include "store/log/record.h"
+#include "store/log/wal_view.h"
 #include "store/repair.h"
 
 #include <fcntl.h>
@@ -105,6 +106,28 @@ static bool damage_entry(struct sim *s, struct sim_master *m, const char *path, 
     return found;
 }
 
+/* Flips a bit in the entry's header in the write-ahead log, unless two sectors share that. */
+static bool damage_entry_in_wal(struct sim *s, struct sim_master *m, uint64_t index)
+{
+    mem_auto char *path = mem_printf("%s/wal", m->dir), *bytes = mem_alloc(WAL_BYTES_MAX);
+    int fd = disk_raw_open(path, O_RDWR);
+    const long size = fd < 0 ? 0 : syscall(SYS_pread64, fd, bytes, WAL_BYTES_MAX, 0);
+    struct wal_view *v = wal_view_parse((struct str){bytes, (size_t)size});
+    const struct str record = wal_view_record(v, index);
+    const size_t n = sizeof(struct record_header);
+    char *at = record.n ? memmem(bytes, (size_t)size, record.p, n) : NULL;
+    wal_view_release(v);
+    if (at) {
+        at += random_below(s, n);
+        *at ^= 4;
+        write_raw(fd, at, 1, (uint64_t)(at - bytes));
+        repairs_note_damage(m);
+        sim_log(s, "%s: entry %llu loses a bit in wal", m->name, (unsigned long long)index);
+    }
+    if (fd >= 0) close(fd);
+    return at;
+}
+
 static char *numbered_path(const struct sim_master *m, const char *folder, uint64_t number)
 {
     return mem_printf("%s/%s/%020llu.mdb", m->dir, folder, (unsigned long long)number);
@@ -129,7 +152,8 @@ bool damage_one_entry(struct sim_master *m, uint64_t index)
     size_t n = list_files(m, "log", &firsts);
     while (n && firsts[n - 1] > index) n--;
     mem_auto char *path = n ? numbered_path(m, "log", firsts[n - 1]) : NULL;
-    return path && damage_entry(m->sim, m, path, index);
+    const bool is_in_wal = damage_entry_in_wal(m->sim, m, index);
+    return (path && damage_entry(m->sim, m, path, index)) || is_in_wal;
 }
 
 /* Half of the damage hits the end of the log, which a start needs. */
@@ -148,7 +172,9 @@ static void burst_strike(struct burst *b, struct sim_master *m)
     const size_t n = list_files(m, folder, &numbers);
     if (!n) return;
     const size_t i = is_recent ? n - 1 : random_chance(s, 300) ? 0 : random_below(s, n);
-    mem_auto char *path = numbered_path(m, folder, numbers[i]);
+    const bool hits_wal = kind != 4 && i + 1 == n && random_chance(s, 400);
+    mem_auto char *path =
+        hits_wal ? mem_printf("%s/wal", m->dir) : numbered_path(m, folder, numbers[i]);
     const struct log_range range = {numbers[i], i + 1 < n ? numbers[i + 1] - 1 : UINT64_MAX};
     if (has_content(path) && (kind == 4 ? m != b->keeps_keyframes : burst_allows(b, m, range)))
         damage_file(s, m, path);

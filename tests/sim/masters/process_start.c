@@ -66,6 +66,8 @@ static int process_open(struct master_process *proc, struct error *err)
     if (s->sites) rc = site_process_configure(proc, &core, err);
     if (!rc) rc = core_open(&proc->core, &core, err);
     if (rc) return rc;
+    /* Every fourth start creates no write-ahead log, as before an upgrade is confirmed. */
+    if (proc->incarnation % 4 != 2) store_use_wal(proc->store);
     if (s->sites)
         site_process_opened(proc);
     else

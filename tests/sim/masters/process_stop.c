@@ -62,6 +62,7 @@ static void stop_now(void *arg)
     proc->core.stopping = true;
     bool all = patient && (random_chance(s, 500) ? stop_quorum(proc)
                                                  : sim_committer_drain(&proc->committer, false));
+    if (all) (void)store_remove_wal(proc->store, NULL);
     bool torn = s->crash_pending == m; /* a crash came in the middle */
     s->counts.stops++;
     process_end(m, false);
