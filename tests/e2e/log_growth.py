@@ -4,6 +4,7 @@ Prints the figures of docs/reference/performance.md."""
 import itertools
 
 from cluster import eventually
+from damage import wal_records
 
 NAMESPACE = "namespaces/default"
 PODS, ROLLOUTS, JOBS, RENEWALS = 5, 4, 10, 500
@@ -11,7 +12,8 @@ PODS, ROLLOUTS, JOBS, RENEWALS = 5, 4, 10, 500
 
 def log_bytes(master):
     """Files grow in steps, which are filled with zeros."""
-    return sum(len(file.read_bytes().rstrip(b"\0")) for file in master.data.glob("m*/log/*.mdb"))
+    logged = sum(len(wal_records(file.parent)[0]) for file in master.data.glob("m*/wal"))
+    return logged + sum(len(file.read_bytes().rstrip(b"\0")) for file in master.data.glob("m*/log/*.mdb"))
 
 
 def write(master, method, path, body=None):

@@ -9,6 +9,7 @@ import tempfile
 import unittest
 
 from cluster import Cluster, config_map, eventually, replica_set
+from damage import checkpoint, content, history_files
 
 MAPS = "/api/v1/namespaces/default/configmaps"
 SECRETS = "/api/v1/namespaces/default/secrets"
@@ -43,15 +44,15 @@ class Erasure(unittest.TestCase):
         folder = folder or self.cluster.dir
         for path in folder.rglob("*"):
             if path.is_file() and "logs" not in path.parts:
-                content = path.read_bytes()
-                found |= {str(path.relative_to(folder)) for w in wanted if w in content}
+                data = content(path)
+                found |= {str(path.relative_to(folder)) for w in wanted if w in data}
         return found
 
     def sealed(self):
         """All encrypted values of Secrets in the files of m1."""
         found = set()
-        for path in (self.cluster.dir / "m1").rglob("*.mdb"):
-            for m in re.finditer(rb"\xa6sealed\xc4(.)", path.read_bytes(), re.DOTALL):
+        for path in history_files(self.cluster.dir / "m1"):
+            for m in re.finditer(rb"\xa6sealed\xc4(.)", content(path), re.DOTALL):
                 found.add(m.string[m.end():m.end() + m[1][0]])
         return found
 
@@ -110,7 +111,7 @@ class Erasure(unittest.TestCase):
         text = " ".join(str(n) for n in range(5000))
         self.write("POST", MAPS, config_map("large", text=text, pin="FIRST_PIN"))
         pins = {self.change(f"{MAPS}/large", {"pin": pin}): pin for pin in ("second-pin", "3333333333", "LAST")}
-        c.wait_for_agreement()
+        checkpoint(c)
         self.assertEqual(sum(f.read_bytes().count(text.encode()) for f in (c.dir / "m2/log").glob("*.mdb")), 1)
         self.assertTrue(self.holders("second-pin"))
 

@@ -8,7 +8,7 @@ import unittest
 
 from advice import advised, until_well
 from cluster import config_map, eventually
-from damage import flip_text, segments
+from damage import checkpoint, flip_text, segments
 from machines import Machines
 from site_machines import add_site, await_equal_digests, create_leading_site
 from test_repair import NAMES, RepairTest, text_of
@@ -43,6 +43,7 @@ class Loss(RepairTest):
 
     def damage_running_masters(self):
         """They are paused, because one could otherwise repair its copy from another that is still intact."""
+        checkpoint(self.cluster)
         self.cluster.kill(NAMES, signal.SIGSTOP, settle=False)
         try:
             self.damage()
@@ -172,8 +173,8 @@ class Loss(RepairTest):
     def test_a_master_whose_snapshot_is_later_copies_the_base(self):
         c = self.start()
         self.write_history()
-        late = next(name for name in NAMES if name != c.leader())
         self.damage_running_masters()
+        late = next(name for name in NAMES if name != c.leader())
         advised(c, "ACCEPT_LOSS", "m1, m2, m3")
         for name in NAMES:
             eventually(lambda name=name: list((c.dir / name / "keyframes").glob("*.mdb")))

@@ -9,6 +9,7 @@ import tempfile
 import unittest
 
 from cluster import LOGSHIP, Cluster, config_map, eventually
+from damage import content, history_files
 from test_backup import Fork
 from webhook_server import WebhookServer, configuration
 
@@ -185,7 +186,7 @@ class Forks(unittest.TestCase):
 
         fork = self.fork(*carol, "-n", "shop")
         eventually(lambda: running(fork) == self.pods)
-        kept = b"".join(f.read_bytes() for f in (fork.dir / "m1").glob("*/*.mdb"))
+        kept = b"".join(map(content, history_files(fork.dir / "m1")))
         self.assertIn(b"cart:latest", kept)
         self.assertEqual([name for name in (b"colour", b"db-login", b"payroll", b"writers") if name in kept], [])
         fork.call("PATCH", f"{DEPLOYMENTS}/web", {"spec": {"replicas": 1}},
@@ -215,9 +216,9 @@ class Forks(unittest.TestCase):
         self.refuses("--keep 'cm/setings' matches nothing", *make, "--keep", "cm/setings")
         self.ship.logship(*make, "--keep", "cm/settings:colour")
         self.refuses("exists, and nothing is overwritten", *make)
-        content = path.read_bytes()
-        self.assertIn(b"cart:latest", content)
-        self.assertEqual([text for text in PRIVATE if text.encode() in content.lower() + content], [])
+        data = path.read_bytes()
+        self.assertIn(b"cart:latest", data)
+        self.assertEqual([text for text in PRIVATE if text.encode() in data.lower() + data], [])
 
         fork = self.fork("--from", path)
         told = fork.logship("past", "changes", "cm/settings", "-n", "shop", "--kubeconfig", fork.kubeconfig).stdout
@@ -238,7 +239,7 @@ class Forks(unittest.TestCase):
         self.starts(fork, "omitted-secret", secret_key("password"))
         self.has_the_surroundings(fork)
 
-        for name, bad, why in (("cut", content[:-9], "damaged or cut short"),
+        for name, bad, why in (("cut", data[:-9], "damaged or cut short"),
                                ("other", b"kind: Pod\n", "not a capsule")):
             (self.folder / name).write_bytes(bad)
             self.refuses(why, "fork", "--from", self.folder / name, "--dir", self.folder / "new")

@@ -12,6 +12,7 @@ import unittest
 import packages
 from advice import advised, until_well
 from cluster import LOGSHIP, QUICK_ELECTIONS, Cluster, config_map, eventually
+from damage import content, history_files
 from s3_server import ACCESS_KEY, SECRET_KEY, S3Server
 
 MAPS = "/api/v1/namespaces/default/configmaps"
@@ -69,7 +70,7 @@ class KeepPast(unittest.TestCase):
         return decided and lines[0]["event"] == "NotKept" and lines[0]["revision"] == decided[-1] and decided[-1]
 
     def holders(self, text):
-        return [f for f in self.cluster.dir.glob("m*/*/*.mdb") if text.encode() in f.read_bytes()]
+        return [f for m in self.cluster.dir.glob("m*") for f in history_files(m) if text.encode() in content(f)]
 
     def assert_not_kept(self, *args):
         done = self.cluster.logship(*args, check=False)
@@ -102,7 +103,7 @@ class KeepPast(unittest.TestCase):
             eventually(lambda n=name: self.base(n) == self.base("m1") and self.log_bytes(n) < MIB)
         self.assertLess(base, last)
         # The directory is marked, so that versions without this log format refuse it.
-        self.assertEqual((c.dir / "m1/identity").read_bytes().partition(b"format")[2][0], 11)
+        self.assertEqual((c.dir / "m1/identity").read_bytes().partition(b"\xa5check")[0][-1], 12)
 
         # What is gone is said to be.
         status, said = c.call("GET", f"/logship/at/{first}{MAPS}/settings", master=2)

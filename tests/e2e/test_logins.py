@@ -19,6 +19,7 @@ import yaml
 
 from advice import advised, until_well
 from cluster import LOGSHIP, Cluster, config_map, eventually
+from damage import content
 from connect_proxy import ConnectProxy
 from identity_provider import CURVES, Key, Provider, encode
 
@@ -315,7 +316,7 @@ class Options(WithProvider):
         shown += c.logship("settings", "show", "--dir", c.dir).stdout + c.process_log("m1")
         shown += c.logship("past", "changes", "-A", "-o", "json", "--kubeconfig", c.kubeconfig).stdout
         self.assertIn("web-ui-client-secret: (hidden)", shown)
-        stored = b"".join(file.read_bytes() for file in (c.dir / "m1").rglob("*") if file.is_file())
+        stored = b"".join(content(file) for file in (c.dir / "m1").rglob("*") if file.is_file())
         for text in "s3cr3t", basic[6:]:
             self.assertNotIn(text, shown)
             self.assertNotIn(text.encode(), stored)

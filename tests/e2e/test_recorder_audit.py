@@ -10,6 +10,7 @@ import uuid
 from typing import Any
 
 from cluster import eventually
+from damage import content, history_files
 from recorder import RecordingTest
 
 MAPS = "/api/v1/namespaces/default/configmaps"
@@ -75,8 +76,8 @@ class Audit(RecordingTest):
         self.assertIn(" eve Created configmaps default/eve", from_files)
         self.assertNotIn("Attributed", from_files)
         self.assertEqual(from_files.count("read the Secret default/db"), 1)
-        for segment in (self.recorder.dir / "m1/log").glob("*.mdb"):
-            self.assertFalse(b"only-audited" in segment.read_bytes())
+        for file in history_files(self.recorder.dir / "m1"):
+            self.assertFalse(b"only-audited" in content(file))
 
 
 if __name__ == "__main__":

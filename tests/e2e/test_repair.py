@@ -13,7 +13,7 @@ import unittest
 
 from advice import advised, until_well
 from cluster import Cluster, config_map, eventually
-from damage import flip_text, records, segments
+from damage import checkpoint, content, cut_before_text, flip_text, history_files, records, segments
 from machines import Machines
 from site_machines import add_site, await_equal_digests, create_leading_site
 from workload import CONFIG_MAPS, MERGE
@@ -60,8 +60,7 @@ class RepairTest(unittest.TestCase):
         return flip_text(self.cluster.dir / master, text_of(name))
 
     def cut_before(self, master, name):
-        segment = segments(self.cluster.dir / master)[-1]
-        os.truncate(segment, segment.read_bytes().index(text_of(name).encode()))
+        cut_before_text(self.cluster.dir / master, text_of(name))
 
     def log(self, master=1):
         return self.cluster.get("/logship/log?output=text&kind=cm", master=master)
@@ -74,7 +73,7 @@ class RepairTest(unittest.TestCase):
         return float(re.findall(rf"(?m)^{name} (\S+)", self.cluster.get("/metrics", master=master))[0])
 
     def holders(self, name):
-        return [file for file in self.cluster.dir.rglob("*.mdb") if text_of(name).encode() in file.read_bytes()]
+        return [file for file in history_files(self.cluster.dir) if text_of(name).encode() in content(file)]
 
     def check_files(self):
         eventually(lambda: self.cluster.logship("verify", "--dir", self.cluster.dir), every=0.5)
@@ -126,7 +125,7 @@ class Repair(RepairTest):
         """A query meets each damage, while the master runs."""
         c = self.start()
         self.fill(5)
-        c.wait_for_agreement()
+        checkpoint(c)
         for k in range(3):
             time.sleep(2.5 if k else 0)  # Repairs in closer succession count as one incident.
             self.flip("m1", f"item-{k}")

@@ -100,6 +100,7 @@ class Trials(unittest.TestCase):
         eventually(lambda: c.logship("verify", "--dir", c.dir), seconds=10, every=0.5)
         for master in self.masters:
             self.assertFalse([file for file in damage.segments(master) if ERASED.encode() in file.read_bytes()])
+            self.assertNotIn(ERASED.encode(), damage.wal_records(master)[0])
 
     def test_trials(self):
         first, last = map(int, os.environ.get("TRIALS", "1-4").split("-"))

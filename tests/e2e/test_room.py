@@ -9,6 +9,7 @@ import unittest
 
 from advice import advised, run
 from cluster import Cluster, config_map, eventually
+from damage import content, history_files
 from machines import Machines
 from site_machines import CONFIG_MAPS, await_equal_digests, create_leading_site, follow, follower_tokens
 
@@ -23,7 +24,7 @@ def leave_above_reserve(disk, mib):
 
 
 def holds(directory, text):
-    return any(text.encode() in file.read_bytes() for file in directory.glob("*/*.mdb"))
+    return any(text.encode() in content(file) for file in history_files(directory))
 
 
 class Room(unittest.TestCase):

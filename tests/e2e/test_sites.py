@@ -11,6 +11,7 @@ import unittest
 
 from advice import advised, run, until_well
 from cluster import config_map, eventually
+from damage import content, history_files
 from machines import Machines, tls_of
 from site_machines import (CONFIG_MAPS, SiteWriters, add_site, await_equal_digests, create_leading_site, follow,
                            follower_tokens, names_at, run_pod)
@@ -113,7 +114,7 @@ class TwoSites(SitesTest):
         await_equal_digests([a, b])
 
         def has_leak():
-            return any(b"leaked-value" in file.read_bytes() for file in (b.data / "m1/log").glob("*.mdb"))
+            return any(b"leaked-value" in content(file) for file in history_files(b.data / "m1"))
         self.assertTrue(has_leak())
         b.kill()
         eventually(lambda: "Down" in a.admin("site", "list").stdout)

@@ -9,6 +9,7 @@ import subprocess
 
 import process_memory
 from cluster import ClusterTest, config_map, eventually, replica_set
+from damage import content
 from watchers import wait_until_stored
 
 CSRS = "/apis/certificates.k8s.io/v1/certificatesigningrequests"
@@ -231,9 +232,9 @@ class Trail(ClusterTest):
             c.logship(*shlex.split(command)[1:])
         self.assertIn("Not found", self.past("search", mail).stderr)
         for path in c.dir.rglob("*"):
-            content = path.read_bytes() if path.is_file() else b""
+            data = content(path) if path.is_file() else b""
             for text in "only-ever-searched", encoded("only-ever-searched"), mail:
-                self.assertNotIn(text.encode(), content, path)
+                self.assertNotIn(text.encode(), data, path)
 
     def watch_over_http2(self, path, master):
         """Returns when the first event has come. The watch stays open until the end of the test."""

@@ -4,6 +4,7 @@ import pathlib
 import shutil
 
 from cluster import config_map, eventually
+from damage import flip_text
 from load import PATHS
 from registry import fault
 from system import shell
@@ -145,19 +146,9 @@ def flip_segment(run):
     written = [r["id"].encode() for r in run.load.history
                if r["outcome"] == "ok" and r["op"] == "create" and r["revision"] <= newest]
 
-    def damage(dir):
-        text = run.random.choice(written)
-        for file in sorted((dir / "log").glob("*.mdb")):
-            data, offsets, at = file.read_bytes(), [], -1
-            while (at := data.find(text, at + 1)) >= 0:
-                offsets.append(at)
-            if offsets:  # LMDB leaves old copies of a page in the file: damage all, as one of them is in use
-                flip_bits(file, offsets)
-                return file.name
-        raise AssertionError(f"{text} is nowhere in {dir}")
     run.begin_fault()
     run.kill(victim)
-    name = damage(run.dir / victim)
+    name = flip_text(run.dir / victim, run.random.choice(written).decode()).name
     run.start(victim)
     run.wait_for_rejoin(victim)
     eventually(lambda: all(text in run.cluster.process_log(victim) for text in (name, "repair: repaired")))

@@ -1,6 +1,7 @@
 """Old values are erased while clients write and masters fail. They must be gone from all files in the end, and nothing
 else may be."""
 from cluster import config_map, eventually
+from damage import content, history_files
 from registry import fault
 
 PATH = "/api/v1/namespaces/default/configmaps"
@@ -19,8 +20,8 @@ def write_values(run, count):
 
 def holders(run, values):
     wanted = [v.encode() for v in values]
-    return {path for name in run.cluster.names() for path in (run.dir / name).rglob("*.mdb")
-            if any(w in path.read_bytes() for w in wanted)}
+    return {path for name in run.cluster.names() for path in history_files(run.dir / name)
+            if any(w in content(path) for w in wanted)}
 
 
 def erase(run):

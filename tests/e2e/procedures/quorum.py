@@ -10,7 +10,7 @@ import time
 
 from cluster import HERE, eventually, exchange, process_state
 from connections import Connections
-from damage import segments
+from damage import content, segments
 from lan_machines import Lan, LanMachine
 from workload import CONFIG_MAPS
 from writers import Writers
@@ -25,7 +25,8 @@ def copy_files(source: pathlib.Path, target: pathlib.Path) -> pathlib.Path:
 
 def writes_in(directory: pathlib.Path) -> set[str]:
     """Returns the writer's names that the uncompressed segments of a data directory contain."""
-    return {name.decode() for file in segments(directory) for name in re.findall(rb"w0-\d{6}", file.read_bytes())}
+    files = [directory / "wal", *segments(directory)]
+    return {name.decode() for file in files for name in re.findall(rb"w0-\d{6}", content(file))}
 
 
 class Master(LanMachine):
