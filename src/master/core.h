@@ -166,6 +166,8 @@ struct core_options {
     size_t piece_bytes, window_bytes, chunk_bytes;
     uint64_t scrub_bytes_s;  /* The scrub rate in bytes per second. 0 disables scrubbing. */
     unsigned scrub_round_ms; /* The pause between two scrub rounds. 0 means five minutes. */
+    /* The longest time over which a scrub round is spread. If it is 0, every round runs at the full rate. */
+    uint64_t scrub_period_ms;
     /* When history is compressed (store/compression/schedule.h). If NULL, the files stay as they are. */
     const struct compression_limits *compression_limits;
     bool expands_history; /* Compression is turned off, and compressed files are expanded. */

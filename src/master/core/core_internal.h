@@ -123,7 +123,8 @@ bool keyframe_job_turn(struct core *core);
 
 /* Creates the job that checks old data for damage on bulk threads (scrub_job.c). */
 struct scrub_job *scrub_job_new(struct core *core);
-void scrub_job_tick(struct scrub_job *job);
+void scrub_job_free(struct scrub_job *job); /* No step may be running. */
+bool scrub_job_tick(struct scrub_job *job); /* Returns whether it has started a step. */
 void scrub_job_report(const struct scrub_job *job, struct gate_scrub *out);
 
 /* Starts or stops acting as the leader, after one of the conditions for that has changed (core.c). */

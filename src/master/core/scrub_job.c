@@ -1,16 +1,35 @@
-/* Continuously checks old data for damage at a limited rate. Each step runs on a bulk thread, and is followed by a
- * pause in proportion to the bytes that it read. */
+/* Checks old data for damage. Each step runs on a bulk thread, and is followed by a pause in proportion to the bytes
+ * that it read.
+ *
+ * The first round over a directory runs at that rate. Later ones also rest between two files, so that they keep to a
+ * small budget of bytes, but never for so long that they miss the period. New files are checked during the rests.
+ *
+ * The file `scrub` lets a round continue after a restart. It holds no time of day, and a start ends the current rest,
+ * so neither a wrong clock nor frequent restarts can postpone the scrub. Without it, the next round is a first one. */
 #include "master/core/core_internal.h"
 
 #include "base/background.h"
 #include "base/mem.h"
 #include "store/integrity/scrub.h"
 #include "store/repair.h"
+#include "store/small_files.h"
 
 #include <stdio.h>
 
+#define SCRUB_FILE "scrub"
+
 enum { SCRUB_FIRST_MS = 2000, SCRUB_ROUND_MS = 5 * 60 * 1000, SCRUB_STEP_MS = 20 };
 enum { SCRUB_RETRY_MS = 5000 }; /* The pause after a round that could not read every file. */
+enum { SCRUB_BUDGET_BYTES_MS = 64 };
+/* How often the job looks for new files, checks the newest segment, and stores its progress. */
+enum { SCRUB_LOOK_MS = 5 * 60 * 1000 };
+
+struct scrub_progress {
+    struct scrub_position position;
+    /* The running time since the previous round ended, and the bytes that the current one has read. */
+    uint64_t elapsed_ms, bytes;
+    uint64_t is_later_round;
+};
 
 struct scrub_job {
     struct bulk_job bulk;
@@ -18,17 +37,86 @@ struct scrub_job {
     struct core *core;
     struct scrub *scrub;
     bool running;
-    uint64_t due_ms, bytes;
-    uint64_t paused_ms;         /* How long the last step has paused for writes. */
+    uint64_t due_ms, look_ms;
+    bool has_new_files;         /* The job has yet to reach the end of the new files. */
     struct scrub_report report; /* The core thread's copy of the report, as of the last step. */
+
+    /* The bulk thread owns the remaining fields while a step runs. */
+    bool spreads, checks_new_files;
+    uint64_t step_ms,
+        round_pause_ms;        /* When the step was submitted, and the option at that time. */
+    uint64_t bytes, paused_ms; /* What the step has read, and how long it has paused for writes. */
+    struct scrub_progress progress;
+    uint64_t round_ms; /* When the previous round ended, not counting the time between two runs. */
+    uint64_t files_left;
+    bool has_loaded, keeps_file;
+    struct scrub_position saved;
+    uint64_t save_ms;
 };
+
+static void scrub_job_load(struct scrub_job *job)
+{
+    struct store *s = job->core->store;
+    job->has_loaded = true;
+    store_allow_deletion(s, SCRUB_FILE);
+    const int rc = store_struct_get(s, SCRUB_FILE, &job->progress, sizeof job->progress, NULL);
+    job->keeps_file = rc != E_NOTFOUND;
+    job->round_ms = job->step_ms - job->progress.elapsed_ms;
+    scrub_resume(job->scrub, &job->progress.position);
+}
+
+/* A directory that the budget covers within the pause between two rounds needs no file, and is checked whole at each
+ * start. The stored position does not pass an unreadable file, so that the next start reports it too. A failed write
+ * only makes that start repeat some work, and the checks of the disk report its cause. */
+static void scrub_job_save(struct scrub_job *job)
+{
+    struct scrub_progress *p = &job->progress;
+    p->position = *scrub_position(job->scrub);
+    job->keeps_file |= p->bytes / SCRUB_BUDGET_BYTES_MS > job->round_pause_ms;
+    if (!job->keeps_file || (job->bytes && job->step_ms < job->save_ms) ||
+        scrub_report(job->scrub)->last.unread.code ||
+        memcmp(&job->saved, &p->position, sizeof job->saved) == 0)
+        return;
+    job->save_ms = job->step_ms + SCRUB_LOOK_MS;
+    if (!store_struct_set(job->core->store, SCRUB_FILE, p, sizeof *p, NULL))
+        job->saved = p->position;
+}
+
+static void scrub_job_count_step(struct scrub_job *job)
+{
+    struct scrub_progress *p = &job->progress;
+    if (!job->bytes) {
+        *p = (struct scrub_progress){.is_later_round = true};
+        job->round_ms = job->step_ms;
+    }
+    p->bytes += job->bytes;
+    p->elapsed_ms = job->step_ms - job->round_ms;
+    if (job->spreads && !scrub_is_within_file(job->scrub))
+        job->files_left = scrub_files_left(job->scrub);
+}
 
 static void scrub_job_work(struct bulk_job *bulk)
 {
     struct scrub_job *job = container_of(bulk, struct scrub_job, bulk);
+    if (job->spreads && !job->has_loaded) scrub_job_load(job);
     background_begin(NULL);
-    job->bytes = scrub_step(job->scrub);
+    job->bytes = job->checks_new_files ? scrub_step_new(job->scrub) : scrub_step(job->scrub);
     job->paused_ms = background_end();
+    if (!job->checks_new_files) scrub_job_count_step(job);
+    if (job->spreads && !scrub_is_within_file(job->scrub)) scrub_job_save(job);
+}
+
+/* Each file that is left gets an equal share of the period's remainder. A round does not rest while a file cannot be
+ * read, because only a complete round ends that report. */
+static bool scrub_job_rests(const struct scrub_job *job, uint64_t now_ms)
+{
+    const struct scrub_progress *p = &job->progress;
+    const uint64_t period_ms = job->core->options.scrub_period_ms,
+                   elapsed_ms = now_ms - job->round_ms;
+    if (!p->is_later_round || job->report.last.unread.code || p->elapsed_ms >= period_ms)
+        return false;
+    return elapsed_ms < p->bytes / SCRUB_BUDGET_BYTES_MS &&
+           elapsed_ms < p->elapsed_ms + (period_ms - p->elapsed_ms) / (job->files_left + 2);
 }
 
 static void scrub_job_warn(struct core *core, const struct scrub_round *found)
@@ -61,18 +149,20 @@ static void scrub_job_done(struct bulk_job *bulk, int ran)
     health_work_end(&job->core->health_problems, HEALTH_WORK_SCRUB);
     if (ran) return;
     const struct core_options *o = &job->core->options;
+    const uint64_t now_ms = core_now_ms(job->core);
+    const bool ends_round = !job->bytes && !job->checks_new_files;
     uint64_t pause = job->bytes * 1000 / o->scrub_bytes_s;
     pause -= job->paused_ms < pause ? job->paused_ms : pause;
     job->report = *scrub_report(job->scrub);
-    if (!job->bytes && job->report.last.unread.code)
-        pause = SCRUB_RETRY_MS;
-    else if (!job->bytes)
-        pause = o->scrub_round_ms ? o->scrub_round_ms : SCRUB_ROUND_MS;
+    if (ends_round)
+        pause = job->report.last.unread.code ? SCRUB_RETRY_MS : job->round_pause_ms;
     else if (pause < SCRUB_STEP_MS)
         pause = SCRUB_STEP_MS;
-    job->due_ms = core_now_ms(job->core) + pause;
+    job->due_ms = now_ms + pause;
+    if (!job->bytes) job->has_new_files = false;
     scrub_job_warn(job->core, &job->report.last);
-    if (job->bytes || job->core->stopping) return;
+    if ((!ends_round && now_ms < job->look_ms) || job->core->stopping) return;
+    job->look_ms = now_ms + SCRUB_LOOK_MS;
     job->running = true;
     job->check = (struct disk_job){
         .type = DISK_CALL, .call = scrub_job_check_newest, .done = scrub_job_checked_newest};
@@ -85,18 +175,36 @@ struct scrub_job *scrub_job_new(struct core *core)
     job->core = core;
     job->scrub = scrub_new(core->store);
     job->due_ms = core_now_ms(core) + SCRUB_FIRST_MS;
+    job->look_ms = core_now_ms(core) + SCRUB_LOOK_MS;
     job->bulk = (struct bulk_job){scrub_job_work, scrub_job_done};
     return job;
 }
 
-void scrub_job_tick(struct scrub_job *job)
+void scrub_job_free(struct scrub_job *job)
+{
+    if (job) scrub_free(job->scrub);
+    mem_free(job);
+}
+
+bool scrub_job_tick(struct scrub_job *job)
 {
     struct core *core = job->core;
-    if (!core->options.scrub_bytes_s || job->running || core->stopping) return;
-    if (core_now_ms(core) < job->due_ms) return;
+    if (!core->options.scrub_bytes_s || job->running || core->stopping) return false;
+    const uint64_t now_ms = core_now_ms(core);
+    if (now_ms < job->due_ms) return false;
+    job->has_new_files |= now_ms >= job->look_ms;
+    if (!scrub_is_within_file(job->scrub)) {
+        job->checks_new_files = scrub_job_rests(job, now_ms);
+        if (job->checks_new_files && !job->has_new_files) return false;
+    }
     job->running = true;
-    health_work_begin(&core->health_problems, HEALTH_WORK_SCRUB, core_now_ms(core));
+    job->spreads = core->options.scrub_period_ms;
+    job->step_ms = now_ms;
+    job->round_pause_ms =
+        core->options.scrub_round_ms ? core->options.scrub_round_ms : SCRUB_ROUND_MS;
+    health_work_begin(&core->health_problems, HEALTH_WORK_SCRUB, now_ms);
     core->options.bulk->submit(core->options.bulk, &job->bulk);
+    return true;
 }
 
 void scrub_job_report(const struct scrub_job *job, struct gate_scrub *out)

@@ -55,6 +55,7 @@ static void set_core_options(struct master *m, struct core_options *o)
              settings_effects_spelling(m, SETTING_KEEP_PAST));
     o->keep_past = e->keep_past;
     o->expands_history = !settings_is_default(&e->current, SETTING_HISTORY_COMPRESSION);
+    o->scrub_period_ms = settings_number(&e->current, SETTING_BACKGROUND_CHECK_HOURS) * 3600 * 1000;
     o->times.terminated_pods_max = settings_terminated_pods_max(&e->current);
 }
 

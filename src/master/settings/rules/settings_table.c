@@ -250,11 +250,16 @@ const struct setting_row setting_rows[SETTING_COUNT] = {
          .shape = SETTING_AS_NUMBER, .parse = setting_parse_number, .valid = {0, UINT32_MAX},
          .safe = {1000, UINT32_MAX},
          .help = "MS  lag above which /readyz fails on a standby master (default: 60000)"},
-    /* A new master does not inherit the option, because a version that lacks it would not start after a rollback. */
+    /* A new master does not inherit the next options, because a version without them would fail after a rollback. */
     [SETTING_UPGRADE_CONFIRMATION] =
         {NAMED("upgrade-confirmation"), .default_text = "optional", .parse = setting_parse_choice,
          .alternative = "required",
          .help =
              "MODE  optional (the default): a restart of all masters with a new version can move "
              "the log to its format; required: only 'logship upgrade confirm' can"},
+    [SETTING_BACKGROUND_CHECK_HOURS] =
+        {NAMED("background-check-hours"), .default_text = "168",
+         .shape = SETTING_AS_NUMBER, .parse = setting_parse_number, .valid = {1, 365 * 24},
+         .help = "HOURS  longest time over which a master spreads one check of all its files for "
+                 "damage, from 1 to 8760 (default: 168, a week)"},
 };

@@ -269,6 +269,32 @@ static void files_that_cannot_be_checked_are_reported(void **state)
     scrub_free(c);
 }
 
+static unsigned count_new_files(struct scrub *c)
+{
+    unsigned files = 0;
+    while (scrub_step_new(c)) files += !scrub_is_within_file(c);
+    return files;
+}
+
+static void a_position_beyond_the_log_hides_no_new_file(void **state)
+{
+    struct scratch *t = *state;
+    const struct scrub_pass far = {1ull << 40, 1ull << 40, 1};
+    log_make(t);
+    struct scrub *c = scrub_new(t->store);
+    scrub_resume(c, &(struct scrub_position){.round = far, .new_files = far});
+    assert_int_equal(scrub_files_left(c), 0);
+    assert_int_equal(scrub_step(c), 0);
+    const unsigned before = scratch_count(t, "log", ".mdb");
+    assert_int_equal(scrub_files_left(c), before);
+    scratch_append(t, ENTRIES + 1, 2ull * ENTRIES, 1, 50);
+    keyframe_make(t, 30);
+    assert_int_equal(count_new_files(c), scratch_count(t, "log", ".mdb") - before + 1);
+    assert_int_equal(count_new_files(c), 0);
+    assert_int_equal(scrub_round(c)->keyframes, 1);
+    scrub_free(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -281,6 +307,7 @@ int main(void)
         story(truncating_the_log_during_a_round_is_no_damage),
         story(a_segment_truncated_while_it_is_scrubbed_is_skipped),
         story(files_that_cannot_be_checked_are_reported),
+        story(a_position_beyond_the_log_hides_no_new_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
