@@ -29,7 +29,7 @@ struct master_options {
     const char *node_address;
     /* Behind NAT, the IP address at which other machines reach this master. Otherwise it is NULL. */
     const char *advertised_address;
-    unsigned edges;            /* The number of edge threads. 0 means 1. */
+    unsigned edges; /* The number of edge threads. With 0, it follows the usable cores. */
     unsigned history_query_ms; /* The search time of a history query, or 0 for the default. */
     unsigned
         max_lag_ms; /* The lag above which a standby master is not ready, or 0 for the default. */

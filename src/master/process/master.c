@@ -22,6 +22,7 @@
 #include "master/backup/backup_copies.h"
 #include "master/nodes/node_tokens.h"
 #include "master/process/review_thread.h"
+#include "master/process/usable_cores.h"
 #include "net/tls/csr.h"
 #include "net/tls/node_client.h"
 #include "net/tls/tls.h"
@@ -379,7 +380,11 @@ static int loop_open_core(struct master *m, struct error *err)
 
 static int loop_open_edges(struct master *m, struct error *err)
 {
-    m->edge_count = m->options.edges ? m->options.edges : 1;
+    const struct core_options *core = &m->options.core;
+    /* A recorder and the API server for envtest have few clients, and share their machine. */
+    const bool is_small = core->is_recording || core->leader_actors == LEADER_ACTORS_API_SERVER;
+    m->edge_count = m->options.edges;
+    if (!m->edge_count) m->edge_count = is_small ? 1 : usable_cores_edges(usable_cores());
     m->edges = mem_zalloc(m->edge_count * sizeof(struct edge *));
     mem_auto char *index = mem_printf("%s/past-index", m->options.dir);
     m->past = past_thread_start(m->store, index);
