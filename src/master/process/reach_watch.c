@@ -2,6 +2,7 @@
 
 #include "actors/remote_nodes/remotes_walk.h"
 #include "api/server/advice.h"
+#include "base/backoff.h"
 #include "master/core.h"
 #include "net/conn/conn.h"
 #include "proto/node/join_token.h"
@@ -12,6 +13,8 @@
 
 /* A single failure may just be a restart, so a port is reported only after FAILURES_REPORTED consecutive failures. */
 enum { PROBE_MS = 2000, ROUND_MS = 5000, RETRY_MS = 1000, FAILURES_REPORTED = 3, AWAITED_MS = 500 };
+/* A port that stays open is probed less and less often, because each probe wakes both masters. */
+enum { OPEN_PAUSE_MAX_MS = 30 * 1000 };
 
 static void probe_on_open(struct conn *c)
 {
@@ -25,6 +28,7 @@ static void probe_on_closed(struct conn *c, const struct error *reason)
     p->is_running = false;
     p->failures = p->has_opened ? 0 : p->failures + 1;
     p->reason = *reason;
+    if (p->failures && p->pause_ms) p->due_ms -= p->pause_ms - RETRY_MS;
 }
 
 static void probe_tick(struct reach_watch *w, struct port_probe *p, uint64_t now_ms)
@@ -33,7 +37,8 @@ static void probe_tick(struct reach_watch *w, struct port_probe *p, uint64_t now
     if (p->is_running || now_ms < p->due_ms) return;
     p->is_running = true;
     p->has_opened = false;
-    p->due_ms = now_ms + (p->failures ? RETRY_MS : ROUND_MS);
+    p->pause_ms = p->failures ? 0 : backoff_after(ROUND_MS, OPEN_PAUSE_MAX_MS, p->pause_ms);
+    p->due_ms = now_ms + (p->failures ? RETRY_MS : p->pause_ms);
     conn_connect(w->loop, &(struct conn_target){.address = p->address, .handshake_ms = PROBE_MS},
                  &events, p);
 }
@@ -59,10 +64,13 @@ static void watch_master(struct reach_watch *w, struct core *core, unsigned slot
             (!is_own && is_loopback(addresses[i]) &&
              !is_loopback(quorum_seat(core->quorum, slot).address))) {
             p->failures = 0;
+            p->due_ms = p->pause_ms = 0;
             continue;
         }
-        if (strcmp(p->address, addresses[i]) != 0)
+        if (strcmp(p->address, addresses[i]) != 0) {
             snprintf(p->address, sizeof p->address, "%s", addresses[i]);
+            p->due_ms = p->pause_ms = 0;
+        }
         probe_tick(w, p, core_now_ms(core));
         if (p->failures < FAILURES_REPORTED) continue;
         const char *name = core_member_name(core, slot);

@@ -15,6 +15,7 @@ struct port_probe {
     bool is_running, has_opened;
     unsigned failures; /* The number of consecutive failures. */
     uint64_t due_ms;
+    uint64_t pause_ms; /* The time from the last probe to due_ms, or 0 if that probe was a retry. */
     struct error reason;
 };
 
