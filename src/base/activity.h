@@ -12,6 +12,11 @@ struct activity {
 /* Only the owning thread writes this variable. Another thread may pass its address to activity_sample. */
 extern __thread struct activity activity_current __attribute__((tls_model("local-exec")));
 
+/* If this is set, the thread's next activity clears it and calls it. A sleeping event loop notices that way when its
+ * next turn begins. */
+extern __thread void (*activity_alarm)(void) __attribute__((tls_model("local-exec")));
+void activity_raise_alarm(void);
+
 static inline void activity_rename(const char *name)
 {
     __atomic_store_n(&activity_current.name, name, __ATOMIC_RELEASE);
@@ -26,6 +31,7 @@ static inline void activity_set(const struct activity *a)
 static inline struct activity activity_swap(struct activity a)
 {
     struct activity outer = activity_current;
+    if (__builtin_expect(!!activity_alarm, 0)) activity_raise_alarm();
     activity_set(&a);
     return outer;
 }

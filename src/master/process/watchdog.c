@@ -7,23 +7,28 @@
 #include "base/rate_limit.h"
 #include "base/trace.h"
 #include "master/process/stall_counts.h"
+#include "master/process/turn_timer.h"
 #include "raft/transport/stall_sender.h"
 #include "raft/wire/member_list.h"
 
+#include <errno.h>
 #include <stdio.h>
 
 enum {
-    /* The watchdog looks at the loops every LOOK_MS, and every SAMPLE_MS while a turn is longer than that. */
-    LOOK_MS = STALL_MS / 2,
+    /* The watchdog looks at the loops when a turn timer expires, and every SAMPLE_MS during a longer turn. */
     SAMPLE_MS = 10,
     /* A stall of this length is a warning, and is logged while it lasts, each time that its length has doubled. */
     LONG_STALL_US = 1000 * 1000,
 };
 
+_Static_assert(2 * TURN_LOOK_MS <= STALL_MS, "every stall is sampled");
+
 struct watched_loop {
     struct watched_loop *next;
     struct watchdog *watchdog;
     struct loop_meter meter;
+    struct turn_timer timer;
+    uv_poll_t poll; /* It watches the timer in the watchdog's loop, once its `data` is set. */
     bool is_core;
     struct rate_limit lines; /* Only the loop's own thread uses it. */
     uint64_t logged_us;      /* The length of the current turn when the watchdog last logged it. */
@@ -33,7 +38,9 @@ struct watchdog {
     struct quorum *quorum;
     uv_loop_t loop;
     uv_timer_t timer;
+    uv_async_t has_new_loop;
     struct stall_watch watch;
+    bool saw_long_turn; /* The last look found the core in a long turn. */
     struct stall_sender senders[MEMBER_SLOTS];
     struct watched_loop *_Atomic loops; /* Loops are only ever added, at the front. */
     _Atomic bool is_stopped;
@@ -67,6 +74,9 @@ static void watchdog_tell_peers(struct watchdog *w, const struct loop_turn *turn
     struct stall_notice notice;
     char addresses[MEMBER_SLOTS][MEMBER_ADDRESS_MAX];
     uint64_t turn_ms = turn->culprit.name ? turn->us / 1000 : 0;
+    /* The watchdog may have slept through earlier turns, whose work is no progress of this one. */
+    if (!w->saw_long_turn) w->watch.work = turn->work_counter;
+    w->saw_long_turn = turn_ms;
     if (!quorum_watch_stall(w->quorum, &w->watch, clock_now_ms(), turn_ms, turn->work_counter,
                             &notice))
         return;
@@ -83,18 +93,37 @@ static void watchdog_tell_peers(struct watchdog *w, const struct loop_turn *turn
 static void watchdog_look(uv_timer_t *timer)
 {
     struct watchdog *w = container_of(timer, struct watchdog, timer);
-    unsigned pause_ms = LOOK_MS;
+    bool has_long_turn = false;
     if (w->is_stopped) return;
     for (struct watched_loop *l = w->loops; l; l = l->next) {
         const struct loop_turn turn = loop_meter_sample(&l->meter, SAMPLE_MS * 1000ull);
-        if (turn.culprit.name) pause_ms = SAMPLE_MS;
+        if (turn.culprit.name) has_long_turn = true;
         if (l->is_core) watchdog_tell_peers(w, &turn);
         if (turn.us < l->logged_us) l->logged_us = 0;
         if (turn.us < LONG_STALL_US || turn.us < 2 * l->logged_us) continue;
         l->logged_us = turn.us;
         watchdog_log(l, &turn, "has been stalled");
     }
-    uv_timer_start(timer, watchdog_look, pause_ms, 0);
+    if (has_long_turn) uv_timer_start(timer, watchdog_look, SAMPLE_MS, 0);
+}
+
+static void watchdog_on_turn_timer(uv_poll_t *poll, int status, int events)
+{
+    (void)status, (void)events;
+    struct watched_loop *l = poll->data;
+    uv_timer_t *timer = &l->watchdog->timer;
+    if (turn_timer_take(&l->timer) && !uv_is_active((uv_handle_t *)timer)) watchdog_look(timer);
+}
+
+static void watchdog_add_loops(uv_async_t *async)
+{
+    struct watchdog *w = container_of(async, struct watchdog, has_new_loop);
+    for (struct watched_loop *l = w->loops; l && !l->poll.data; l = l->next) {
+        if (uv_poll_init(&w->loop, &l->poll, l->timer.fd))
+            trace_fatal("watchdog", "cannot watch the timer of an event loop");
+        l->poll.data = l;
+        uv_poll_start(&l->poll, UV_READABLE, watchdog_on_turn_timer);
+    }
 }
 
 static void watchdog_main(void *arg)
@@ -109,11 +138,11 @@ struct watchdog *watchdog_start(struct quorum *quorum, struct tls_config *peer_t
     struct watchdog *w = mem_new(struct watchdog);
     w->quorum = quorum;
     pthread_mutex_init(&w->lock, NULL);
-    if (uv_loop_init(&w->loop)) trace_fatal("watchdog", "cannot create its event loop");
+    if (uv_loop_init(&w->loop) || uv_async_init(&w->loop, &w->has_new_loop, watchdog_add_loops))
+        trace_fatal("watchdog", "cannot create its event loop");
     for (unsigned i = 0; i < MEMBER_SLOTS; i++)
         w->senders[i] = (struct stall_sender){.loop = &w->loop, .tls = peer_tls};
     uv_timer_init(&w->loop, &w->timer);
-    uv_timer_start(&w->timer, watchdog_look, LOOK_MS, 0);
     watchdog_tick(w);
     /* Nothing waits for the thread, so that it cannot delay the master's exit. */
     uv_thread_t thread;
@@ -131,10 +160,13 @@ void watchdog_watch(struct watchdog *w, uv_loop_t *loop, bool is_core)
     l->meter.thread = is_core ? "core" : "api";
     l->meter.stalled = watchdog_count_stall;
     loop_meter_start(&l->meter, loop);
+    if (!turn_timer_start(&l->timer, loop))
+        trace_fatal("watchdog", "cannot create a timer: %s", strerror(errno));
     pthread_mutex_lock(&w->lock);
     l->next = w->loops;
     w->loops = l;
     pthread_mutex_unlock(&w->lock);
+    uv_async_send(&w->has_new_loop);
 }
 
 void watchdog_tick(struct watchdog *w)
