@@ -122,6 +122,9 @@ static void peers_send(struct quorum_net *net, uint64_t to, const void *bytes, s
     }
     link_send(o->link, bytes, n, done, arg);
     if (!o->waiting_since && link_queued(o->link) > 0) o->waiting_since = uv_now(p->loop);
+    /* The watch runs early while the loop is awake anyway, so that it need not wake an idle master. */
+    if (uv_now(p->loop) - p->watched_at >= PEERS_WATCH_MS / 2)
+        uv_timer_start(&p->watch, p->watch.timer_cb, 0, uv_timer_get_repeat(&p->watch));
 }
 
 static size_t peers_queued(struct quorum_net *net, uint64_t to)
