@@ -3,7 +3,7 @@
  *
  * The core has no event loop, thread, socket or file of its own. process/master.c runs it in a real master, and
  * tests/sim runs it in virtual time. The runner passes frames and connection states to core->quorum, drains the inbox
- * from the options, calls core_tick at every heartbeat, and calls core_turn after anything has happened. Time and
+ * from the options, calls core_tick when it is due, and calls core_turn after anything has happened. Time and
  * randomness come from `host`. Frames are sent through `net`, writes go through `disk`, and long jobs run through
  * `bulk`. Edge threads use only core->gate.gate and core->remotes. */
 #pragma once
@@ -271,6 +271,8 @@ struct core {
     struct replayed_states *replayed_states;
     struct keyframe_job *keyframe; /* The current keyframe job, or NULL. */
     bool keyframe_running, stopping;
+    uint64_t jobs_due_ms; /* When a quiet master next runs its jobs. */
+    bool skips_turns;     /* Nothing has happened since the last turn, which left no work. */
     /* Whether the master waits to found a new cluster, because its log was empty at the last check. */
     bool waits_to_found;
     /* Whether the master waits to join an existing cluster, because its log was empty at the last check. */
@@ -289,7 +291,14 @@ bool core_turn(struct core *core);
 /* Replaces core_options.controllers and disabled_plugins on a sole master, and restarts its controllers and scheduler.
  * Returns false, without a change, while it has unanswered commands. `selection` must outlive the core. */
 bool core_select_controllers(struct core *core, const char *selection, unsigned disabled_plugins);
-void core_tick(struct core *core); /* Must be called every heartbeat_ms. */
+/* Returns the monotonic time at which core_tick is due. Any turn or tick can move it. */
+uint64_t core_tick_due_ms(struct core *core);
+/* Returns whether the next tick must also run the background jobs and this master's health checks. Every tick does,
+ * unless the master is quiet (raft/quorum/quiet.h). They are then due once a second, and after core_note_input. */
+bool core_jobs_are_due(struct core *core);
+void core_tick(struct core *core, bool runs_jobs);
+/* Call this for each task in the inbox and each finished bulk job. A quiet core skips turns that have no input. */
+void core_note_input(struct core *core);
 /* Tells the others that this master is stopping and, if it leads, that the coming election is planned. */
 void core_announce_stop(struct core *core);
 

@@ -86,6 +86,7 @@ struct quorum_options {
     struct quorum_fsm fsm;
     /* The heartbeat interval and the election timeout. 0 means 100 ms and 1000 ms. */
     unsigned heartbeat_ms, election_ms;
+    bool may_be_quiet; /* Ticks may be further apart while nothing happens (quorum/quiet.h). */
     /* A keyframe is written after at least this many bytes of log (see quorum_keyframe_done). 0 means 32 MiB. */
     uint64_t keyframe_bytes;
     /* A keyframe is also written after this many entries. 0 means 100,000. */
@@ -142,7 +143,14 @@ void quorum_hello_write(struct quorum *q, uint64_t to, struct buf *out);
 int quorum_hello_check(struct quorum *q, uint64_t from, struct str bytes, bool answer,
                        struct error *err);
 
-void quorum_tick(struct quorum *q); /* Call this every heartbeat_ms. */
+/* Call quorum_tick at the monotonic time that quorum_tick_due_ms returns, or earlier. Any event can move that time. It
+ * is one heartbeat after the last tick, or about QUIET_HEARTBEATS while the quorum is quiet. */
+enum { QUIET_HEARTBEATS = 3 };
+void quorum_tick(struct quorum *q);
+uint64_t quorum_tick_due_ms(struct quorum *q);
+bool quorum_is_quiet(struct quorum *q);
+/* Asks for a tick at every heartbeat for a while, because the caller has work that advances with the ticks. */
+void quorum_end_quiet(struct quorum *q);
 /* Call this at the end of every iteration of the event loop. A new commit index normally reaches the followers with the
  * next entry. Unless `entry_follows` says that one is about to be proposed, the index is sent now, so that reads and
  * watches on followers need not wait for a tick. A follower that has a read waiting gets it now in any case. */

@@ -20,6 +20,9 @@
 /* The number of active clients from which a batch is briefly held open for their next commands. With fewer clients, the
  * delay costs more than sharing a log entry saves. */
 enum { HOLD_CLIENTS = 8 };
+/* A master whose quiet ticks would be further apart is never quiet. The controllers' timers are only as exact as the
+ * ticks, and that for nodes takes half a second without a turn for a standstill. */
+enum { QUIET_TICK_MAX_MS = 300 };
 
 /* --- State machine callbacks, called by the quorum --- */
 
@@ -91,7 +94,7 @@ static void core_receive(void *ctx, uint64_t from, struct str bytes)
     late_fold_now(core);
     client_commands_receive(&core->gate, from, bytes);
     usage_request_receive(core, from, bytes);
-    member_exchange_receive(core, from, bytes);
+    if (!member_exchange_receive(core, from, bytes)) core_note_input(core);
     member_request_receive(core, from, bytes);
     election_watch_receive(core, bytes);
     copy_job_receive(core->copies, from, bytes);
@@ -160,9 +163,24 @@ static void core_beat(void *beats, istr node, uint64_t now_ms)
     controllers_node_heartbeat(((struct core *)beats)->controllers, node, now_ms);
 }
 
+void core_note_input(struct core *core)
+{
+    core->jobs_due_ms = 0;
+    core->skips_turns = false;
+}
+
+static bool core_has_work(struct core *core)
+{
+    return core->late.is_backlog || system_has_work(core->system) ||
+           remotes_have_work(core->remotes);
+}
+
 bool core_turn(struct core *core)
 {
     ACTIVITY("job", "commands");
+    if (core->skips_turns && quorum_is_quiet(core->quorum) && !core_has_work(core) &&
+        !core_wake_in_ms(core))
+        return false;
     late_work_turn(core);
     if (!core->recovers) sites_turn(core->sites);
     bool stops_actors = !core->options.is_recording && leader_actors_turn(core);
@@ -172,8 +190,9 @@ bool core_turn(struct core *core)
     core->answered_peer = false;
     quorum_turn_ends(core->quorum,
                      !peer_waits && (load.open_events || load.backlog || load.reports));
-    bool more = keyframe_job_turn(core) || core->late.is_backlog || stops_actors;
-    return more || system_has_work(core->system) || remotes_have_work(core->remotes);
+    bool more = keyframe_job_turn(core) || stops_actors || core_has_work(core);
+    core->skips_turns = !more;
+    return more;
 }
 
 uint64_t core_wake_in_ms(struct core *core)
@@ -188,11 +207,33 @@ uint64_t core_wake_in_ms(struct core *core)
     return due > now ? due - now : 1;
 }
 
-void core_tick(struct core *core)
+uint64_t core_tick_due_ms(struct core *core)
 {
-    ACTIVITY("job", "raft");
-    quorum_tick(core->quorum);
-    late_fold_now(core);
+    /* Requests are repeated on ticks, and a changed status is sent on one. */
+    if (quorum_is_quiet(core->quorum) &&
+        (!list_empty(&core->gate.client_commands) || !list_empty(&core->member_requests) ||
+         !members_status_due_ms(&core->members)))
+        quorum_end_quiet(core->quorum);
+    return quorum_tick_due_ms(core->quorum);
+}
+
+bool core_jobs_are_due(struct core *core)
+{
+    const uint64_t now_ms = core_now_ms(core);
+    return !quorum_is_quiet(core->quorum) || now_ms >= core->jobs_due_ms ||
+           now_ms >= members_status_due_ms(&core->members);
+}
+
+/* Sites measure their lag by the heartbeats, and a problem that has an effect should end as soon as it can. */
+static bool core_needs_every_tick(struct core *core)
+{
+    return core->rewrites_files || core->keyframe_running || sites_view(core->sites)->origin ||
+           health_effects(&core->health_problems) & ~(unsigned)HEALTH_NOTICE;
+}
+
+static void core_run_jobs(struct core *core)
+{
+    core->jobs_due_ms = core_now_ms(core) + MEMBERS_PERIOD_MS;
     activity_rename("repair");
     repair_job_tick(core->repair);
     copy_job_tick(core->copies);
@@ -215,7 +256,7 @@ void core_tick(struct core *core)
     certificate_expiry_tick(core);
     if (core->recovers) return;
     activity_rename("scrub");
-    scrub_job_tick(core->scrub);
+    if (scrub_job_tick(core->scrub)) quorum_end_quiet(core->quorum);
     activity_rename("retention");
     retention_job_tick(core->retention);
     activity_rename("erasure");
@@ -225,6 +266,19 @@ void core_tick(struct core *core)
     activity_rename("history");
     history_tick(core, core_now_ms(core));
     replayed_states_tick(core, core_now_ms(core));
+}
+
+void core_tick(struct core *core, bool runs_jobs)
+{
+    ACTIVITY("job", "raft");
+    core->skips_turns = false;
+    quorum_tick(core->quorum);
+    late_fold_now(core);
+    if (runs_jobs)
+        core_run_jobs(core);
+    else
+        sites_tick(core->sites); /* It would take a second without a tick for a pause. */
+    if (core_needs_every_tick(core)) quorum_end_quiet(core->quorum);
 }
 
 static void core_open_actors(struct core *core)
@@ -291,6 +345,7 @@ static struct quorum_options core_quorum_options(const struct core_options *opti
         .fsm = {NULL, core_apply, core_restore, core_keyframe, core_lead, core_receive},
         .heartbeat_ms = options->heartbeat_ms,
         .election_ms = options->election_ms,
+        .may_be_quiet = QUIET_HEARTBEATS * options->heartbeat_ms <= QUIET_TICK_MAX_MS,
         .keyframe_bytes = options->keyframe_bytes,
         .keyframe_entries = options->keyframe_entries,
         .trailing_entries = options->trailing_entries,

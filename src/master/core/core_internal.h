@@ -77,7 +77,8 @@ void usage_requests_tick(struct core_gate *g, uint64_t now_ms);
 void member_exchange_tick(struct core *core);
 /* Updates core->members from the quorum, because masters may have been added or removed. */
 void member_exchange_refresh_members(struct core *core);
-void member_exchange_receive(struct core *core, uint64_t from, struct str message);
+/* Returns whether the message is a peer status that was sent only because its period had passed. */
+bool member_exchange_receive(struct core *core, uint64_t from, struct str message);
 
 /* Starts the controllers and the scheduler when this master becomes the leader, and stops them when it loses leadership
  * (leader_actors.c). Returns whether it needs another turn. */

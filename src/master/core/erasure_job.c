@@ -122,6 +122,7 @@ static void forget_values(struct erasure_job *job)
 static void sweep_memory(struct erasure_job *job)
 {
     if (core_now_ms(job->core) >= job->sweep_until_ms) return;
+    quorum_end_quiet(job->core->quorum);
     docs_sweep(&job->core->world->docs, SWEPT_A_TICK);
     if (job->core->scheduler) scheduler_sweep(job->core->scheduler, SWEPT_A_TICK);
 }

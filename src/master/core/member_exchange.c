@@ -55,9 +55,12 @@ void member_exchange_tick(struct core *core)
     if (core->options.api_count == m->count) controllers_set_masters_gone(core->controllers, gone);
 }
 
-void member_exchange_receive(struct core *core, uint64_t from, struct str message)
+bool member_exchange_receive(struct core *core, uint64_t from, struct str message)
 {
-    if (!members_receive(&core->members, from, message, core_now_ms(core))) return;
-    const struct peer_status *f = &members_get(&core->members, from)->peer_status;
+    const struct member *p = members_get(&core->members, from);
+    const uint64_t previous_ms = p && p->known ? p->peer_status.monotonic_ms : 0;
+    if (!p || !members_receive(&core->members, from, message, core_now_ms(core))) return false;
+    const struct peer_status *f = &p->peer_status;
     state_check_peer_reported(&core->state_check, from, f->revision, &f->digest);
+    return previous_ms && f->monotonic_ms >= previous_ms + MEMBERS_PERIOD_MS;
 }

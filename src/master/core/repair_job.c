@@ -292,6 +292,7 @@ static void job_begin_if_due(struct repair_job *job)
 
 void repair_job_tick(struct repair_job *job)
 {
+    if (job->state != JOB_IDLE) quorum_end_quiet(job->core->quorum);
     if (job->state == JOB_AWAITS_ANSWER)
         job_check_answer(job);
     else if (job->state == JOB_AWAITS_LOCK)

@@ -56,6 +56,17 @@ bool members_take_status_due(struct members *m, uint64_t slot, uint64_t now_ms)
     return true;
 }
 
+uint64_t members_status_due_ms(const struct members *m)
+{
+    uint64_t first_ms = UINT64_MAX;
+    for (unsigned i = 0; i < m->count; i++) {
+        const struct member *p = &m->slots[i];
+        const uint64_t due_ms = p->told ? p->told_ms + MEMBERS_PERIOD_MS : 0;
+        if (members_is_peer(m, i) && p->up && due_ms < first_ms) first_ms = due_ms;
+    }
+    return first_ms;
+}
+
 void members_changed(struct members *m)
 {
     for (unsigned i = 0; i < m->count; i++) m->slots[i].told = false;

@@ -53,6 +53,8 @@ struct member *members_get(struct members *m, uint64_t slot);
 void members_connection(struct members *m, uint64_t slot, bool up, uint64_t now_ms);
 /* Returns whether our status must be sent to the master in `slot` now. If so, it records the status as sent. */
 bool members_take_status_due(struct members *m, uint64_t slot, uint64_t now_ms);
+/* Returns when our status must next be sent to some master, which is 0 if it has changed. */
+uint64_t members_status_due_ms(const struct members *m);
 /* Marks our own status as changed, so that every master is sent it on the next tick. */
 void members_changed(struct members *m);
 /* Stores the peer status that the master in `slot` has sent. Returns false if the message is not a peer status. */

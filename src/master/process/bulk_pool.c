@@ -29,6 +29,7 @@ static void pooled_done(uv_work_t *work, int canceled)
     struct pooled *p = container_of(work, struct pooled, work);
     p->pool->running--;
     pool_continue(p->pool);
+    if (p->pool->core) core_note_input(p->pool->core);
     p->job->done(p->job, canceled ? E_CLOSED : 0);
     mem_free(p);
 }

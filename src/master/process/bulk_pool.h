@@ -8,6 +8,7 @@
 
 struct bulk_pool {
     struct bulk bulk;
+    struct core *core; /* The core that is told of each finished job, or NULL. */
     uv_loop_t *loop;
     struct list waiting;
     unsigned running;

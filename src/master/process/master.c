@@ -56,6 +56,7 @@ static void loop_drain(uv_async_t *async)
 {
     ACTIVITY("job", "inbox");
     struct master *m = container_of(async, struct master, wake);
+    core_note_input(&m->core);
     inbox_drain_some(&m->inbox);
 }
 
@@ -65,46 +66,41 @@ static void loop_alarm(uv_timer_t *timer)
     uv_async_send(&container_of(timer, struct master, alarm)->wake);
 }
 
-static void loop_check(uv_check_t *check)
+static void loop_tick(uv_timer_t *timer);
+
+static void loop_start_timer(uv_timer_t *timer, uv_timer_cb run, uint64_t ms)
 {
-    struct master *m = container_of(check, struct master, check);
-    if (core_turn(&m->core)) uv_async_send(&m->wake);
-    cluster_settings_turn(&m->settings);
-    uint64_t ms = core_wake_in_ms(&m->core);
-    if (!ms) {
-        uv_timer_stop(&m->alarm);
-        return;
-    }
-    uv_update_time(m->loop);
-    uv_timer_start(&m->alarm, loop_alarm, ms, 0);
+    uv_update_time(timer->loop);
+    uv_timer_start(timer, run, ms, 0);
 }
 
-static void loop_heartbeat(uv_timer_t *timer)
+static void loop_turn(struct master *m)
 {
-    ACTIVITY("job", "maintenance");
-    struct master *m = container_of(timer, struct master, heartbeat);
-    wipe_stack();
-    watchdog_tick(m->watchdog);
-    cluster_settings_tick(&m->settings);
-    if (m->settings.wants_restart && master_begin_stop(m, 0)) m->changes_role = true;
-    core_tick(&m->core);
-    keyring_tick(&m->keys);
-    cluster_address_tick(&m->address);
-    certificate_files_tick(&m->certificates, &m->core);
-    master_audit_tick(m->audit, &m->core);
-    if (option_files_tick(&m->option_files, &m->core)) cluster_settings_reload(&m->settings);
-    extension_watch_tick(&m->extensions, &m->core);
-    if (!m->core.stopping && !m->options.core.is_recording) reach_watch_tick(&m->reach, &m->core);
-    if (!m->core.stopping) site_ports_tick(m->site_ports);
-    directory_format_tick(&m->directory_format, &m->core);
-    data_size_tick(&m->data_size, &m->pool.bulk);
-    if (!m->options.core.is_recording) program_watch_tick(&m->program, &m->pool.bulk);
-    room_job_tick(&m->room, &m->pool.bulk);
-    restart_watch_tick(&m->restart_watch, &m->pool.bulk);
-    backup_job_tick(&m->backups, &m->core);
-    backup_watch_tick(&m->backup_watch, &m->backups, &m->core);
-    spare_memory_sweep(&m->spare_memory, m->core.world, m->host.monotonic_ms(&m->host));
-    spare_memory_tick(&m->spare_memory, &m->pool.bulk, m->host.monotonic_ms(&m->host));
+    if (core_turn(&m->core)) uv_async_send(&m->wake);
+    cluster_settings_turn(&m->settings);
+    const uint64_t ms = core_wake_in_ms(&m->core), due_ms = core_tick_due_ms(&m->core);
+    if (ms)
+        loop_start_timer(&m->alarm, loop_alarm, ms);
+    else
+        uv_timer_stop(&m->alarm);
+    if (due_ms == m->tick_due_ms && uv_is_active((uv_handle_t *)&m->tick)) return;
+    /* After a long tick, a timeout of 0 would run the next one before the loop has read any input. */
+    const uint64_t now_ms = core_now_ms(&m->core),
+                   least_ms = !uv_is_active((uv_handle_t *)&m->tick);
+    m->tick_due_ms = due_ms;
+    loop_start_timer(&m->tick, loop_tick, due_ms > now_ms ? due_ms - now_ms : least_ms);
+}
+
+static void loop_check(uv_check_t *check)
+{
+    loop_turn(container_of(check, struct master, check));
+}
+
+static void loop_tick(uv_timer_t *timer)
+{
+    struct master *m = container_of(timer, struct master, tick);
+    master_tick(m);
+    loop_turn(m);
 }
 
 static void loop_give_up_requests(uv_timer_t *timer)
@@ -162,7 +158,7 @@ static void loop_open_handles(struct master *m)
     inbox_init(&m->inbox, loop_wake, &m->wake);
     uv_check_init(m->loop, &m->check);
     uv_check_start(&m->check, loop_check);
-    uv_timer_init(m->loop, &m->heartbeat);
+    uv_timer_init(m->loop, &m->tick);
     uv_timer_init(m->loop, &m->alarm);
     uv_timer_init(m->loop, &m->stop_deadline);
     uv_signal_init(m->loop, &m->terminate);
@@ -437,8 +433,8 @@ static int loop_open(struct master *m, struct error *err)
     m->room.core = m->program.core = &m->core;
     m->backups.keys = &m->keys;
     m->spare_memory.store = m->store;
-    unsigned beat = m->options.core.heartbeat_ms;
-    uv_timer_start(&m->heartbeat, loop_heartbeat, beat, beat);
+    m->tick_due_ms = core_tick_due_ms(&m->core);
+    uv_timer_start(&m->tick, loop_tick, m->options.core.heartbeat_ms, 0);
     return 0;
 }
 
@@ -450,6 +446,7 @@ int master_run(const struct master_options *options, struct error *err)
     m->options = *options;
     m->host = real_host();
     bulk_pool_init(&m->pool, uv_default_loop());
+    m->pool.core = &m->core;
     schema_init();
     open_files_raise(); /* Each node and client connection needs a file descriptor. */
     int rc = loop_open(m, err);

@@ -43,7 +43,8 @@ struct master {
     uv_loop_t *loop;
     uv_async_t wake;
     uv_check_t check;
-    uv_timer_t heartbeat, alarm, stop_deadline;
+    uv_timer_t tick, alarm, stop_deadline;
+    uint64_t tick_due_ms; /* The time for which `tick` was started. */
     uv_signal_t terminate, interrupt, hangup;
     struct inbox inbox;
     struct host host;
@@ -93,6 +94,8 @@ struct master {
     bool restarts; /* The master stops in order to start again with the installed program. */
 };
 
+/* Call this from a timer when core_tick is due (master_tick.c). */
+void master_tick(struct master *m);
 /* Lets running requests finish for at most `patience_ms`, and then ends the master's loop. Returns false if the master
  * is stopping already. */
 bool master_begin_stop(struct master *m, unsigned patience_ms);

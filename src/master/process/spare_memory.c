@@ -23,10 +23,13 @@ void spare_memory_limit_heaps(bool is_recording)
 /* Folding sweeps too, but only for as long as there are writes. */
 void spare_memory_sweep(struct spare_memory *s, struct world *w, uint64_t now_ms)
 {
-    enum { SLOTS_A_HEARTBEAT = 1024 };
+    enum { SLOTS_MIN = 1024, SLOTS_A_MS = 10, SLOTS_MAX = 16 * SLOTS_MIN };
+    /* A quiet master calls less often, and must free its memory as soon. */
+    const uint64_t slots = (now_ms - s->swept_ms) * SLOTS_A_MS;
+    s->swept_ms = now_ms;
     if (burst_has_ended(&s->burst, w->revision, now_ms) && w->admission)
         admission_forget_pods(w->admission);
-    docs_sweep(&w->docs, SLOTS_A_HEARTBEAT);
+    docs_sweep(&w->docs, slots < SLOTS_MIN ? SLOTS_MIN : slots < SLOTS_MAX ? slots : SLOTS_MAX);
 }
 
 /* Returns the resident memory of the process, excluding file-backed pages. */

@@ -20,6 +20,7 @@ struct spare_memory {
     bool trims; /* The current job also returns the allocator's free memory to the system. */
     uint64_t due_ms;
     uint64_t trim_due_ms; /* The time of the next regular trim. */
+    uint64_t swept_ms;
     struct burst burst;
     size_t last; /* The resident bytes at the last check, excluding file-backed pages. */
     /* The resident bytes after the last trim, excluding file-backed pages. */
@@ -28,9 +29,9 @@ struct spare_memory {
 
 /* Limits the free memory at the end of each thread's heap. Call it before the master starts its threads. */
 void spare_memory_limit_heaps(bool is_recording);
-/* Frees some of the world's unused documents, and its caches after a burst. Call it on every heartbeat. */
+/* Frees some of the world's unused documents, and its caches after a burst. Call it with the other jobs. */
 void spare_memory_sweep(struct spare_memory *s, struct world *w, uint64_t now_ms);
-/* Call this on every heartbeat. The actual work runs on a bulk thread. */
+/* Call this with the other jobs. The actual work runs on a bulk thread. */
 void spare_memory_tick(struct spare_memory *s, struct bulk *bulk, uint64_t now_ms);
 /* Records the current resident size and returns whether the process has grown and stopped. Only spare_memory_tick and
  * tests call it. */

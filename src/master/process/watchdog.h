@@ -13,7 +13,7 @@ struct watchdog;
 struct watchdog *watchdog_start(struct quorum *quorum, struct tls_config *peer_tls);
 /* Adds a loop. Call it on that loop's thread, just before running the loop. */
 void watchdog_watch(struct watchdog *w, struct uv_loop_s *loop, bool is_core);
-/* Call this on the core thread before each core_tick. */
+/* Call this on the core thread before each core_tick that runs the jobs. */
 void watchdog_tick(struct watchdog *w);
 /* Ends all reports, because the core's loop has ended. */
 void watchdog_stop(struct watchdog *w);

@@ -9,6 +9,7 @@
 #include "raft/members/roster.h"
 #include "raft/members/stale_disk.h"
 #include "raft/quorum/election.h"
+#include "raft/quorum/quiet.h"
 #include "raft/quorum/reads.h"
 #include "raft/quorum/receive.h"
 #include "raft/quorum/stalls.h"
@@ -52,6 +53,7 @@ static void quorum_tick_libraft(struct quorum *q)
 
 void quorum_tick(struct quorum *q)
 {
+    quiet_begin_tick(q);
     if ((!q->started && !q->recovers) || q->halted || q->closing) return;
     dispatch_begin(q);
     if (q->recovers) {
@@ -81,6 +83,7 @@ void quorum_tick(struct quorum *q)
     roster_tick(q);
     member_change_tick(q);
     stale_disk_tick(q);
+    quiet_end_tick(q);
     dispatch_end(q);
 }
 
@@ -113,6 +116,7 @@ void quorum_peer_up(struct quorum *q, uint64_t id, bool up)
     } else {
         election_peer_lost(q, id);
     }
+    quorum_end_quiet(q);
     dispatch_end(q);
 }
 

@@ -69,11 +69,12 @@ const struct stall_notice *quorum_recent_stall(const struct quorum *q, uint64_t 
 }
 
 /* A stalled master has neither sent heartbeats nor read frames, so the others' silence in that time proves nothing. One
- * heartbeat still counts, so that the timeouts expire even if every tick is late. */
+ * heartbeat still counts, so that the timeouts expire even if every tick is late. A planned pause is no stall. */
 bool stalls_tick(struct quorum *q)
 {
     uint64_t now = now_ms(q), gap_ms = now - q->last_tick_ms;
     q->last_tick_ms = now;
+    gap_ms -= gap_ms < q->quiet.extra_ms ? gap_ms : q->quiet.extra_ms;
     if (gap_ms <= (uint64_t)LATE_HEARTBEATS * q->options.heartbeat_ms) return false;
     uint64_t lost_ms = gap_ms - q->options.heartbeat_ms;
     struct peer *leader = peer_find(q, libraft_leader(q->raft));

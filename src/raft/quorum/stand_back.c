@@ -19,6 +19,7 @@ void quorum_stand_back(struct quorum *q, enum stand_back how)
 {
     if (how && !q->stands_back) q->no_other_leads_since_ms = now_ms(q);
     q->stands_back = how;
+    if (how) quorum_end_quiet(q);
 }
 
 static bool stand_back_others_make_a_majority(const struct quorum *q)
@@ -59,6 +60,7 @@ static bool stand_back_is_due(struct quorum *q)
 void quorum_resign(struct quorum *q)
 {
     q->resigns_until_ms = now_ms(q) + stand_back_others_time_ms(q);
+    quorum_end_quiet(q);
 }
 
 bool stand_back_withholds_tick(struct quorum *q)

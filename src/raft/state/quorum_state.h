@@ -148,6 +148,16 @@ struct election_waits {
     uint64_t late_vote_ms, late_vote_wait_ms;
 };
 
+struct quiet { /* The plan for the next tick (quorum/quiet.h). */
+    bool is_on;
+    uint64_t busy_ms;         /* When something last kept this master from being quiet. */
+    uint64_t tick_ms, due_ms; /* When the last tick began, and when the next one is due. */
+    uint64_t extra_ms;        /* By how much more than a heartbeat these are apart. */
+    struct quiet_state {
+        uint64_t term, leader, last_index, applied_index;
+    } state;
+};
+
 struct verifier { /* The state of the verification of large keyframes (verifier.h). */
     verification_submit_fn *submit;
     void *ctx;
@@ -198,6 +208,7 @@ struct quorum {
     uint64_t no_other_leads_since_ms;
     uint64_t resigned_term;
     struct election_waits waits;
+    struct quiet quiet;
     uint64_t unstored_term;  /* The term that io_store_term has yet to store, or 0. */
     bool leads_without_disk; /* The last tick found that this leader's disk is stuck. */
     /* Twice the current term, plus 1 if this master is a working leader. The watchdog thread reads it. */

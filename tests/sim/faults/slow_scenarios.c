@@ -8,6 +8,8 @@ enum {
     SILENT_FAILOVER_US = 3 * US,
     CRASH_FAILOVER_US = 900 * MS,
     NAMESPACES = 400,
+    QUIET_THINK_US =
+        5 * US, /* Clients that think this long leave the masters time to become quiet. */
 };
 
 struct reign {
@@ -20,6 +22,23 @@ static uint64_t term_of(const struct sim_master *m)
     return quorum_status(m->process->core.quorum).term;
 }
 
+static bool all_are_quiet(struct sim *s)
+{
+    for (unsigned i = 0; i < s->master_count; i++)
+        if (!quorum_is_quiet(s->masters[i].process->core.quorum)) return false;
+    return true;
+}
+
+/* The wait ends at any point between two quiet heartbeats. */
+static void await_quiet(struct sim *s)
+{
+    const uint64_t until_us = s->now_us + 120ull * US;
+    for (unsigned looks = 0; looks < 2; looks = all_are_quiet(s) ? looks + 1 : 0) {
+        if (s->now_us > until_us) sim_fail(s, "the idle masters do not become quiet");
+        sim_run(s, random_between(s, 300 * MS, 600 * MS));
+    }
+}
+
 /* Repairs all faults, and returns the leader once the masters have had time to reconnect. */
 static struct reign reign_settle(struct sim *s)
 {
@@ -28,6 +47,7 @@ static struct reign reign_settle(struct sim *s)
         for (unsigned k = 0; k < s->master_count; k++) net_cut(s, i, k, false);
     }
     sim_run(s, random_between(s, 1500 * MS, 2 * US));
+    if (s->profile.think_us == QUIET_THINK_US) await_quiet(s);
     struct sim_master *m = sim_leader(s);
     if (!m) sim_fail(s, "there is no leader although nothing is wrong");
     return (struct reign){m, term_of(m)};
@@ -113,7 +133,7 @@ static void lost_busy_leaders_are_replaced(struct sim *s)
     reign_must_end(s, r, CRASH_FAILOVER_US, ELECTION_DISCONNECTED);
 }
 
-void stalls_play(struct sim *s)
+static void check_stalls(struct sim *s)
 {
     busy_masters_keep_their_leader(s);
     hung_leaders_are_replaced(s);
@@ -121,6 +141,27 @@ void stalls_play(struct sim *s)
     struct reign r = reign_settle(s);
     quorum_resign(r.m->process->core.quorum);
     reign_must_end(s, r, SILENT_FAILOVER_US, ELECTION_HANDOVER);
+}
+
+/* A quiet follower that waited for its next tick would miss this time. */
+static void a_killed_quiet_leader_is_replaced_at_once(struct sim *s)
+{
+    struct reign r = reign_settle(s);
+    master_crash(r.m, "killed while quiet");
+    break_links_to(s, r.m);
+    reign_must_end(s, r, 200 * MS, ELECTION_DISCONNECTED);
+}
+
+void stalls_play(struct sim *s)
+{
+    const uint64_t think_us = s->profile.think_us;
+    check_stalls(s);
+    sim_log(s, "--- the same faults now hit quiet masters");
+    s->profile.think_us = QUIET_THINK_US;
+    check_stalls(s);
+    a_killed_quiet_leader_is_replaced_at_once(s);
+    s->profile.think_us = think_us;
+    sim_run(s, 2 * QUIET_THINK_US);
 }
 
 static void create_namespaces(void *arg)

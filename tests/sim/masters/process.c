@@ -45,6 +45,25 @@ static void process_spend_turn(struct master_process *proc)
     proc->turn_us = 0;
 }
 
+static void process_tick(void *arg);
+
+/* An earlier plan leaves its event behind, which process_tick ignores. */
+static void process_plan_tick(struct master_process *proc, uint64_t ms)
+{
+    const uint64_t us = ms * MS * 1000000 / (uint64_t)(1000000 + proc->m->clock_ppm);
+    proc->tick_us = proc->m->sim->now_us + us;
+    sim_after(proc->m->sim, proc, us, process_tick, proc);
+}
+
+/* The ticks follow a fixed beat, unless the master is quiet or has just been. */
+static void process_follow_tick_time(struct master_process *proc)
+{
+    const uint64_t due_ms = core_tick_due_ms(&proc->core), now_ms = core_now_ms(&proc->core);
+    if (due_ms == proc->tick_due_ms) return;
+    proc->tick_due_ms = due_ms;
+    process_plan_tick(proc, due_ms > now_ms ? due_ms - now_ms : 0);
+}
+
 /* One turn of the core thread: posted tasks first, then the core. */
 static void process_turn(void *arg)
 {
@@ -53,6 +72,7 @@ static void process_turn(void *arg)
     inbox_drain(&proc->inbox);
     if (core_turn(&proc->core)) process_wake(proc);
     process_spend_turn(proc);
+    process_follow_tick_time(proc);
     uint64_t ms = core_wake_in_ms(&proc->core);
     if (!ms || proc->alarm_set) return;
     proc->alarm_set = true;
@@ -68,6 +88,7 @@ void process_wake(struct master_process *proc)
 
 static void process_posted(void *arg)
 {
+    core_note_input(&((struct master_process *)arg)->core);
     process_wake(arg);
 }
 
@@ -91,10 +112,10 @@ static void process_tick(void *arg)
 {
     struct master_process *proc = arg;
     struct sim *s = proc->m->sim;
-    sim_after(s, proc,
-              (uint64_t)s->heartbeat_ms * MS * 1000000 / (uint64_t)(1000000 + proc->m->clock_ppm),
-              process_tick, proc);
-    core_tick(&proc->core);
+    if (s->now_us < proc->tick_us) return;
+    process_plan_tick(proc, s->heartbeat_ms);
+    core_tick(&proc->core, core_jobs_are_due(&proc->core));
+    if (!quorum_is_quiet(proc->core.quorum)) proc->tick_due_ms = core_tick_due_ms(&proc->core);
     process_wake(proc);
 }
 
@@ -106,6 +127,7 @@ struct bulk_run {
 static void bulk_done(void *arg)
 {
     struct bulk_run *b = arg;
+    core_note_input(&b->process->core);
     b->job->done(b->job, 0);
     process_wake(b->process);
     mem_free(b);

@@ -41,6 +41,7 @@ struct master_process {
     uint64_t incarnation;
     bool dead, turn_scheduled, edge_turn_scheduled, alarm_set;
     uint64_t paused_until;
+    uint64_t tick_us, tick_due_ms; /* The next tick in the simulation's time, and in the core's. */
     uint64_t cost, steps; /* The total that host.cost returns, and the number of its calls. */
     uint64_t turn_us;     /* The virtual time that the steps of the current turn have taken. */
     uint64_t longest_turn_us;

@@ -45,7 +45,7 @@ void cluster_settings_open(struct cluster_settings *c);
 void cluster_settings_turn(struct cluster_settings *c);
 /* Brings the stored settings and the reports of the masters up to date. */
 void cluster_settings_update(struct cluster_settings *c);
-/* Call this before each tick of the core. */
+/* Call this before each tick of the core that runs the jobs. */
 void cluster_settings_tick(struct cluster_settings *c);
 /* Reports that c->options->given or c->keys has changed. */
 void cluster_settings_reload(struct cluster_settings *c);
