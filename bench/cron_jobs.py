@@ -58,7 +58,7 @@ def measure(logship: pathlib.Path, folder: pathlib.Path, jobs: int, nodes: int) 
     of_pods = [json.loads(line) for line in run(logship, *log, "--kind", "pod").splitlines()]
     for what, events in {
         "Jobs created": [e for e in of_jobs if e["event"] == "Created"],
-        "pods bound": [e for e in of_pods if e["event"] == "Bound"],
+        "pods bound": [e for e in of_pods if e["event"] == "Bound" or "placedBy" in e],
         "Jobs complete": [e for e in of_jobs if complete(e)],
     }.items():
         times = [seconds_after(minute, event) for event in events]

@@ -87,11 +87,12 @@ class Log(ClusterTest):
         while "cause" in chain[-1]:
             self.assertLess(chain[-1]["cause"], chain[-1]["revision"], chain[-1])
             chain.append(by_revision[chain[-1]["cause"]])
-        self.assertEqual([e["event"] for e in chain], ["StatusChanged", "Bound", "Created", "Created"])
+        binding = [] if "placedBy" in chain[1] else ["Bound"]  # the cluster may still have been busy with its start
+        self.assertEqual([e["event"] for e in chain], ["StatusChanged", *binding, "Created", "Created"])
         self.assertTrue(chain[0]["who"].startswith("system:node:sim-"))
-        self.assertIn("scheduler", chain[1]["who"])
-        self.assertIn("replicaset-controller", chain[2]["who"])
-        self.assertEqual(chain[3], request)
+        self.assertIn("scheduler", chain[1].get("placedBy", chain[1]["who"]))
+        self.assertIn("replicaset-controller", chain[-2]["who"])
+        self.assertEqual(chain[-1], request)
 
     def test_every_controller_event_leads_to_a_client_or_node(self):
         by_revision = {e["revision"]: e for e in self.events}
@@ -139,7 +140,8 @@ class Log(ClusterTest):
         self.assertEqual(chain[-1]["who"], "kubernetes-admin")
         pod = self.cluster.get(PODS)["items"][0]["metadata"]["name"]
         texts = " | ".join(c["text"] for c in self.past("why", resource="pod", name=pod)["chain"])
-        self.assertRegex(texts, "became Running.*placed on node.*created by ReplicaSet web")
+        self.assertRegex(texts, "became Running.*(placed on node.*created by ReplicaSet web|"
+                                "created by ReplicaSet web and placed on node sim-. by the scheduler)")
 
     def test_differences_between_two_moments(self):
         created = next(e["revision"] for e in self.events if e["name"] == "b")

@@ -220,21 +220,6 @@ static bool system_refuses_erasure(struct system *s, struct command *c)
     return true;
 }
 
-/* Lets the scheduler place a client's new pod immediately. Pods created by controllers are excluded, because they
- * arrive by the thousand and the scheduler's queue must order them. */
-static void system_place(struct system *s, struct command *c, struct event *e)
-{
-    struct pod_placer *placer = s->world->placer;
-    if (!placer || c->kind != kind_pod || e->type != EVENT_CREATED || e->node.n ||
-        !c->api_version || !system_has_feature(s, FEATURE_PLACED_PODS))
-        return;
-    /* If an admission rule matches bindings, the binding must be a separate request. */
-    const struct rule_target binding = {kind_pod, STR("binding"), RULE_CREATE};
-    if (rule_index_phases(admission_rules(s->admission), &binding)) return;
-    placer->place(placer, c, e, batch_time(s));
-    c->placed = e->placed_by.p != NULL;
-}
-
 void system_queue(struct system *s, struct list *list, uint32_t *count, struct command *c)
 {
     assert_expensive(s->leads && (*count || list_empty(list)));
@@ -262,8 +247,7 @@ void command_persist(struct system *s, struct command *c, struct decision *d)
     c->actor->persisting = c;
     precedence_end(s, c);
     admission_hold(s->admission, c, d);
-    system_place(s, c, &d->events[0]);
-    batch_add(s, c, d);
+    if (!new_pods_take(s, c, d)) batch_add(s, c, d);
 }
 
 /* These checks run again whenever a command returns from a review, because the object may have changed. */

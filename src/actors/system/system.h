@@ -34,6 +34,8 @@ enum { SYSTEM_HOLD_MS = 2 };
  * as when kubectl creates the objects of a long manifest one by one. The controllers' writes then wait up to that long
  * for the next client write and share its entry, which saves most of the disk syncs. A client's write ends the wait. */
 enum { SYSTEM_STEADY_ENTRIES = 8, SYSTEM_STEADY_MS = 20 };
+/* If controllers create more pods than this in one turn, all go through the scheduler's queue. */
+enum { SYSTEM_PLACED_PODS_MAX = 32 };
 
 /* Which actors a leader runs. */
 enum leader_actors {
@@ -126,7 +128,7 @@ struct system_import {
 /* Proposes an entry with the imported events. Unless it returns 0, no callback is called. Returns E_BUSY if this master
  * does not lead yet or has other uncommitted events, and E_FULL if its disk is nearly full. */
 MUST_CHECK int system_import(struct system *s, struct system_import *i);
-/* The scheduler's hook (world.placer) for binding a client's pod to a node in the same event that creates the pod. */
+/* The scheduler's hook (world.placer) for binding a pod to a node in the same event that creates the pod. */
 struct pod_placer {
     /* Sets the node, status and placed_by fields of the event, or leaves the event unchanged if it does not place the
      * pod. */

@@ -71,7 +71,7 @@ static void batch_reset(struct system *s)
     s->open_time_ms = 0;
     s->open_txn = (struct txn){0};
     s->open_clients = 0;
-    s->open_has_step = s->open_confirms = false;
+    s->open_has_step = s->open_confirms = s->new_pods.open_has_unplaced = false;
     s->held_until_ms = 0;
 }
 
@@ -215,6 +215,7 @@ void batch_propose(struct system *s)
                          : system_level(s);
     entry_finish(&s->open, batch_time(s), first, &s->entry);
     int64_t time_ms = s->proposed_ms = s->open_time_ms;
+    s->new_pods.in_flight_has_unplaced = s->new_pods.open_has_unplaced;
     batch_reset(s);
     for (struct list *it; (it = list_shift(&s->open_commands));)
         list_push(&s->in_flight_commands, it);

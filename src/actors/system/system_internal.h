@@ -29,6 +29,19 @@ struct precedence {
     uint64_t resume_ms;
 };
 
+/* The state of system_place.c. */
+struct new_pods {
+    /* While `collects` is set, the creations of controllers' pods wait here. They are decided, but not in the batch. */
+    struct collected_pod {
+        struct command *command;
+        struct event event;
+    } collected[SYSTEM_PLACED_PODS_MAX];
+    unsigned count;
+    bool collects;
+    /* The next entry, or the proposed one, creates a pod without a node. */
+    bool open_has_unplaced, in_flight_has_unplaced;
+};
+
 struct system {
     struct system_options options;
     struct world *world;
@@ -36,6 +49,7 @@ struct system {
     struct claim_users *claim_users;
     struct usage_table usage;
     struct turn turn;
+    struct new_pods new_pods;
     bool leads, in_flight;
     enum system_space space;
     bool has_network_plugin;
@@ -108,6 +122,14 @@ void system_queue(struct system *s, struct list *list, uint32_t *count, struct c
 size_t command_decide(struct system *s, const struct command *c, size_t bytes, struct decision *d);
 /* Adds the events of a decision to the batch. The actor decides no other command until they are committed. */
 void command_persist(struct system *s, struct command *c, struct decision *d);
+
+/* The pods that controllers create between these two calls are placed by the second, or are all left to the scheduler's
+ * queue (system_place.c). */
+void new_pods_collect(struct system *s, uint64_t now_ms);
+void new_pods_place(struct system *s);
+/* Returns false unless the decision creates a pod without a node. Otherwise it adds the decision to the batch, at the
+ * latest in new_pods_place. */
+bool new_pods_take(struct system *s, struct command *c, struct decision *d);
 
 /* A command from system_send_jointly is passed to joint.c once it is admitted, instead of being decided. */
 bool command_is_joint(const struct command *c);

@@ -140,7 +140,9 @@ void system_turn(struct system *s, uint64_t now_ms)
     precedences_resume(s, now_ms);
     /* Pod status updates are guaranteed a quarter of the batch. */
     queue_turn(s, &s->reports, &s->report_count, 4);
+    new_pods_collect(s, now_ms);
     subscribers_turn(s, now_ms);
+    new_pods_place(s);
     uncounted_turn(s);
     queue_turn(s, &s->backlog, &s->backlog_count, 1);
     /* While an entry is in flight, half of the next one is kept free for other commands that may still arrive. */
