@@ -312,8 +312,8 @@ void system_route(struct system *s, struct command *c)
     } else {
         list_push(&a->mailbox, &c->link);
         a->waiting++;
-        /* The client cannot join a batch that is held for it, because it waits for a write that may be in there. */
-        if (request_id_is_given(&c->request)) s->held_until_ms = 0;
+        /* The command cannot join a batch that is held for it, because it waits for a write that may be in there. */
+        if (request_id_is_given(&c->request) || s->awaits_report) s->held_until_ms = 0;
     }
 }
 
@@ -451,5 +451,6 @@ struct system_load system_load(const struct system *s)
         .reviews = (uint32_t)s->review_by_number.count,
         .entries = s->entries,
         .events = s->events,
+        .awaits_report = s->awaits_report && s->held_until_ms,
     };
 }

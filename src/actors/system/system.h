@@ -34,6 +34,9 @@ enum { SYSTEM_HOLD_MS = 2 };
  * as when kubectl creates the objects of a long manifest one by one. The controllers' writes then wait up to that long
  * for the next client write and share its entry, which saves most of the disk syncs. A client's write ends the wait. */
 enum { SYSTEM_STEADY_ENTRIES = 8, SYSTEM_STEADY_MS = 20 };
+/* After an entry that has given a pod to a node in a quiet cluster, Events and interim statuses (interim_status.h) wait
+ * up to this long. Otherwise the node's first report would wait behind their entry. Any other write ends the wait. */
+enum { SYSTEM_REPORT_MS = 20 };
 /* If controllers create more pods than this in one turn, all go through the scheduler's queue. */
 enum { SYSTEM_PLACED_PODS_MAX = 32 };
 
@@ -190,7 +193,7 @@ void system_turn(struct system *s, uint64_t now_ms);
 bool system_turn_is_over(struct system *s);
 /* Returns whether system_turn has work to do immediately. If not, the loop may sleep until its next timer. */
 bool system_has_work(const struct system *s);
-/* Returns the time until which the next entry waits for more clients, or 0 if it is not waiting. The caller must call
+/* Returns the time until which the next entry waits for more writes, or 0 if it is not waiting. The caller must call
  * system_turn at that time. */
 uint64_t system_held_until(const struct system *s);
 
@@ -200,5 +203,6 @@ struct system_load {
     uint32_t backlog, reports, in_flight_events, open_events;
     uint32_t reviews; /* The number of admission reviews in progress. */
     uint64_t entries, events;
+    bool awaits_report; /* The next entry waits for a node (SYSTEM_REPORT_MS). */
 };
 struct system_load system_load(const struct system *s);

@@ -1,6 +1,7 @@
 /* Manages the open batch and the single entry in flight. Commands accumulate while the previous entry is being
  * committed, which results in group commit. */
 #include "actors/objects/world/upgrade_record.h"
+#include "actors/system/interim_status.h"
 #include "actors/system/system_internal.h"
 
 #include "base/expensive.h"
@@ -38,6 +39,15 @@ static void batch_count_client(struct system *s)
         s->steady_entries = 0;
 }
 
+static bool write_may_wait(const struct system *s, const struct command *c,
+                           const struct decision *d)
+{
+    const struct event *e = &d->events[0];
+    if (c->kind == kind_event) return true;
+    return s->awaits_report && c->op == COMMAND_STATUS && !e->body &&
+           status_is_interim(c->held, e->status);
+}
+
 void batch_add(struct system *s, struct command *c, const struct decision *d)
 {
     assert(c->actor->persisting == c);
@@ -58,7 +68,7 @@ void batch_add(struct system *s, struct command *c, const struct decision *d)
         batch_count_client(s);
         return;
     }
-    s->open_has_step |= c->kind != kind_event;
+    s->open_has_step |= !write_may_wait(s, c, d);
     rate_limit_spend(&s->own_writes,
                      d->count + (entry_size(&s->open) - size_before) / PACE_EVENT_BYTES);
 }
@@ -73,6 +83,7 @@ static void batch_reset(struct system *s)
     s->open_clients = 0;
     s->open_has_step = s->open_confirms = s->new_pods.open_has_unplaced = false;
     s->held_until_ms = 0;
+    s->awaits_report = false;
 }
 
 /* Holds the next batch briefly if many clients are active. Every entry costs network frames and disk syncs regardless
@@ -97,9 +108,29 @@ static void batch_await_clients(struct system *s, const struct list *answered)
     }
 }
 
+/* A controller decides nothing new about an object while its status is being written. So the batch must be empty: the
+ * statuses that it will hold then follow from the current state, which only the next entry can change. */
+static void batch_await_report(struct system *s, const struct list *answered)
+{
+    if (!s->options.hold_clients || s->held_until_ms || s->open.event_count) return;
+    uint64_t now_ms = s->options.host->monotonic_ms(s->options.host);
+    if (pace_is_busy(s, now_ms)) return;
+    list_each(it, answered)
+    {
+        const struct command *c = container_of(it, struct command, link);
+        s->awaits_report |= c->placed || c->op == COMMAND_BIND;
+    }
+    if (!s->awaits_report) return;
+    s->awaited_clients = 1;
+    s->held_until_ms = now_ms + SYSTEM_REPORT_MS;
+}
+
 bool batch_waits(struct system *s, uint64_t now_ms)
 {
-    bool delays_step = !pace_is_busy(s, now_ms) && s->open_has_step && !s->open_clients;
+    /* A controller whose turn was cut short may have a step left, which waits for its status. */
+    bool delays_step = s->awaits_report
+                           ? s->open_has_step || s->turn.unfinished
+                           : !pace_is_busy(s, now_ms) && s->open_has_step && !s->open_clients;
     if (delays_step || now_ms >= s->held_until_ms || s->open_clients >= s->awaited_clients ||
         entry_size(&s->open) >= s->options.batch_bytes / 4 || batch_full(s))
         s->held_until_ms = 0;
@@ -188,6 +219,7 @@ void system_proposed(struct system *s, int status)
                           "have been applied");
     } else {
         batch_await_clients(s, &commands);
+        batch_await_report(s, &commands);
         for (struct list *it; (it = list_shift(&commands));)
             answer_committed(s, container_of(it, struct command, link));
     }

@@ -74,14 +74,15 @@ struct system {
     /* The number of client commands in the next entry, and the number expected once all recently answered clients have
      * sent another. */
     uint32_t open_clients, awaited_clients;
-    /* The time until which the next entry waits for more clients, or 0 if it is not waiting. */
+    /* The time until which the next entry waits for more writes, or 0 if it is not waiting. */
     uint64_t held_until_ms;
+    bool awaits_report; /* That wait, if it has not ended, is for a node (SYSTEM_REPORT_MS). */
     /* The time at which a client was last answered, and how many entries with client commands preceded that without a
      * pause (see SYSTEM_STEADY_MS). */
     uint64_t client_answered_ms, steady_entries;
     /* Measures the writes that do not come from clients (pace_is_busy). */
     struct rate_limit own_writes;
-    /* The next entry has such a write, and it is not just an Event, so a controller or a node may wait for it. */
+    /* The next entry has such a write for which somebody may wait, unlike for an Event or an interim status. */
     bool open_has_step;
     bool open_confirms; /* The next entry deletes the record of an upgrade. */
     uint32_t backlog_count, uncounted_count, report_count, in_flight_events;
@@ -196,7 +197,7 @@ void precedences_abandon(struct system *s);
 int64_t batch_time(struct system *s);
 bool batch_full(const struct system *s);
 void batch_add(struct system *s, struct command *c, const struct decision *d);
-/* Returns whether the batch is still waiting for more clients. It ends the wait if the time is up, all expected clients
+/* Returns whether the batch is still waiting for more writes. It ends the wait if the time is up, all expected writes
  * have arrived, or the batch has grown large. */
 bool batch_waits(struct system *s, uint64_t now_ms);
 void batch_propose(struct system *s);

@@ -186,7 +186,8 @@ bool core_turn(struct core *core)
     bool stops_actors = !core->options.is_recording && leader_actors_turn(core);
     system_turn(core->system, core_now_ms(core));
     struct system_load load = system_load(core->system);
-    bool peer_waits = core->answered_peer && system_held_until(core->system);
+    bool peer_waits =
+        load.awaits_report || (core->answered_peer && system_held_until(core->system));
     core->answered_peer = false;
     quorum_turn_ends(core->quorum,
                      !peer_waits && (load.open_events || load.backlog || load.reports));
