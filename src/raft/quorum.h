@@ -155,6 +155,12 @@ void quorum_end_quiet(struct quorum *q);
  * next entry. Unless `entry_follows` says that one is about to be proposed, the index is sent now, so that reads and
  * watches on followers need not wait for a tick. A follower that has a read waiting gets it now in any case. */
 void quorum_turn_ends(struct quorum *q, bool entry_follows);
+/* The commit of minor entries is not sent separately to a follower that allows it, but with the next entry or
+ * heartbeat. The application says which entries are minor as it applies them. */
+void quorum_note_minor_entry(struct quorum *q, uint64_t index);
+void quorum_allow_late_commits(struct quorum *q, uint64_t slot, bool allows);
+/* Says that a client of this follower waits for what is committed now, like a read. */
+void quorum_note_waiting_follower(struct quorum *q, uint64_t slot);
 /* Handles a frame received from slot `from`. */
 void quorum_deliver(struct quorum *q, uint64_t from, const void *bytes, size_t n);
 /* Reports that the connection to the master in slot `id` went up or down. Safety does not depend on these reports. They

@@ -209,8 +209,23 @@ static void io_send_append(struct quorum *q, struct peer *to, struct raft_io_sen
                   io_send_written, op);
 }
 
+/* The announcement of a commit needs no response that only repeats a recent one. A heartbeat is always answered,
+ * because it follows the last message by a whole interval. */
+static bool io_send_skips_ack(struct quorum *q, struct peer *to, const struct wire *w)
+{
+    const struct sent_ack *last = &to->sent_ack;
+    const struct sent_ack ack = {w->appended.rejected ? 0 : w->term, w->appended.last_index,
+                                 now_ms(q), w->appended.abstains};
+    if (q->hears_commit && ack.term && ack.term == last->term &&
+        ack.last_index == last->last_index && ack.abstains == last->abstains &&
+        ack.ms - last->ms < q->options.heartbeat_ms / 2)
+        return true;
+    to->sent_ack = ack;
+    return false;
+}
+
 /* Sends a vote request, a vote or an AppendEntries result. libraft does not wait for the outcome of these messages. */
-static void io_send_small(struct quorum *q, const struct peer *to, const struct raft_message *m)
+static void io_send_small(struct quorum *q, struct peer *to, const struct raft_message *m)
 {
     struct wire w = {0};
     if (m->type == RAFT_APPEND_ENTRIES_RESULT) {
@@ -221,6 +236,7 @@ static void io_send_small(struct quorum *q, const struct peer *to, const struct 
         w.appended.rejected = r.rejected;
         w.appended.last_index = r.last_log_index;
         w.appended.abstains = q->lists_members && membership_is_catching_up(q);
+        if (io_send_skips_ack(q, to, &w)) return;
     } else if (m->type == RAFT_REQUEST_VOTE) {
         struct raft_request_vote v = m->request_vote;
         guard_s4_request_vote(q, &v);

@@ -164,12 +164,37 @@ void leadership_note_commit(struct quorum *q)
     store_committed_set(q->options.disk->store, commit);
 }
 
+void quorum_note_minor_entry(struct quorum *q, uint64_t index)
+{
+    if (q->last_minor + 1 != index) q->first_minor = index;
+    q->last_minor = index;
+}
+
+void quorum_allow_late_commits(struct quorum *q, uint64_t slot, bool allows)
+{
+    struct peer *p = peer_find(q, slot);
+    if (p) p->accepts_late_commits = allows;
+}
+
+void quorum_note_waiting_follower(struct quorum *q, uint64_t slot)
+{
+    struct peer *p = q->closing || !q->started ? NULL : peer_find(q, slot);
+    if (p) p->read_index = libraft_commit_index(q->raft);
+}
+
+static bool leadership_commit_may_wait(const struct quorum *q, const struct peer *p)
+{
+    return p->accepts_late_commits && q->last_minor == libraft_commit_index(q->raft) &&
+           p->sent_commit + 1 >= q->first_minor;
+}
+
 void quorum_turn_ends(struct quorum *q, bool entry_follows)
 {
     if (q->proposal.active || q->closing || !q->started || !is_leader(q)) return;
     for (unsigned i = 0; i < q->options.server_count; i++) {
         struct peer *p = &q->peers[i];
-        if (i != q->self && (!entry_follows || p->sent_commit < p->read_index))
+        bool may_wait = entry_follows || leadership_commit_may_wait(q, p);
+        if (i != q->self && (!may_wait || p->sent_commit < p->read_index))
             leadership_send_commit(q, p);
     }
 }

@@ -24,7 +24,7 @@ static void reads_answer(struct quorum *q, const struct read *read, int status)
     w.read.status = status;
     w.read.index = read->index;
     if (!to) return;
-    if (!status) to->read_index = read->index;
+    if (!status && to->read_index < read->index) to->read_index = read->index;
     peer_send(q, to, &w);
 }
 

@@ -201,7 +201,9 @@ static void receive_append(struct quorum *q, struct peer *from, const struct wir
         receive_free(&m);
         return;
     }
+    q->hears_commit = !w->append.count && w->append.commit > libraft_commit_index(q->raft);
     receive_dispatch(q, &m);
+    q->hears_commit = false;
 }
 
 /* Records what an acknowledgment, a vote or a vote request reveals about the sender's disk. Pre-votes are skipped,

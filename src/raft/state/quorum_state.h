@@ -72,8 +72,14 @@ struct peer {
     /* The last term in which a notice said that the peer leads and is busy. Its next heartbeat resets this to 0. */
     uint64_t busy_term;
     uint64_t sent_commit; /* The highest commit index that this leader has sent to the peer. */
-    /* The read index that this leader last gave to the peer, which serves its reads once it knows that commit. */
+    /* The peer has reads or responses to writes that wait until it knows of this commit. */
     uint64_t read_index;
+    bool accepts_late_commits; /* See quorum_allow_late_commits. */
+    /* The last acknowledgment that this master has sent to the peer. Its term is 0 if it was a rejection. */
+    struct sent_ack {
+        uint64_t term, last_index, ms;
+        bool abstains;
+    } sent_ack;
     struct rate_limit warnings; /* Limits the log messages about bad frames from the peer. */
     /* libraft's send requests (struct send_op) that are waiting for the socket. */
     struct list sends;
@@ -222,6 +228,10 @@ struct quorum {
     /* A received keyframe is being installed: the log is being reset, or the state is being restored. */
     bool installing;
     uint64_t committed_hint;
+    /* The last run of consecutive entries that were passed to quorum_note_minor_entry. */
+    uint64_t first_minor, last_minor;
+    /* libraft is handling a message that has no entries and raises the commit index. */
+    bool hears_commit;
     uint64_t last_tick_ms;
     uint64_t ticking_at_ms; /* The time that libraft sees during a tick, or 0 outside of one. */
 
