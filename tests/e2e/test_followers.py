@@ -11,6 +11,7 @@ import yaml
 
 from cluster import HERE, ClusterTest, eventually
 from test_kinds import KINDS, POD, SELECTOR, TEMPLATE
+from watchers import watch_events
 
 MARK = {"sent-by": "test-followers"}
 MARKED = "labelSelector=sent-by%3Dtest-followers"
@@ -291,6 +292,31 @@ class EveryMaster(ClusterTest):
             # A master answers 503 until it has carried out the erasure before.
             status, answer = eventually(lambda: (got := self.cluster.call("POST", erase, {}, master))[0] != 503 and got)
             self.assertEqual((status, answer.get("documents")), (200, 1), answer)
+
+    def test_a_follower_serves_leases_whose_commit_was_not_announced(self) -> None:
+        leader = int(self.cluster.leader()[1:])
+        follower = leader % 3 + 1
+        leases = "/apis/coordination.k8s.io/v1/namespaces/default/leases"
+        status, lease = self.cluster.call("POST", leases, {"metadata": {"name": "late"}, "spec": {}}, leader)
+        self.assertEqual(status, 201, lease)
+        created, versions = lease["metadata"]["resourceVersion"], []
+
+        def renew(master: int) -> None:
+            nonlocal lease
+            lease["spec"]["leaseTransitions"] = len(versions) + 1
+            status, lease = self.cluster.call("PUT", f"{leases}/late", lease, master)
+            self.assertEqual(status, 200, lease)
+            versions.append(lease["metadata"]["resourceVersion"])
+
+        for master in leader, leader, follower, follower, leader:
+            renew(master)
+            self.assertEqual(self.cluster.get(f"{leases}/late", follower), lease)
+        renew(leader)
+        events = watch_events(self.cluster, f"{leases}?fieldSelector=metadata.name%3Dlate", created, follower)
+        self.addCleanup(events.close)
+        self.assertEqual([next(events)["object"]["metadata"]["resourceVersion"] for _ in versions], versions)
+        renew(leader)
+        self.assertEqual(next(events)["object"], lease)
 
 
 if __name__ == "__main__":

@@ -62,6 +62,9 @@ struct feed_listener {
     /* The listener has no active watches, so under load it may receive changes to pods and Events a few milliseconds
      * late. */
     atomic_bool unwatched;
+    /* The listener has no watches of Leases, so it may receive their changes a second late. After clearing this, it
+     * must make a query, whose response follows the batches that have been waiting. */
+    atomic_bool ignores_leases;
 };
 
 /* A query that reads earlier changes from the log. */

@@ -17,6 +17,7 @@ static void watch_free(void *state)
     struct watch *w = state;
     topic_leave(w);
     list_remove(&w->link);
+    w->hub->lease_watches -= w->is_of_leases;
     watch_hub_note_watches(w->hub);
     filter_free(&w->filter);
     watch_backlog_free(w->backlog);
@@ -35,6 +36,9 @@ static struct watch *watch_new(struct request *r)
     if (request_converts(r)) w->backlog = watch_backlog_new();
     list_init(&w->link);
     list_init(&w->by_topic);
+    w->is_of_leases = r->route.kind == kind_lease;
+    w->hub->lease_watches += w->is_of_leases;
+    watch_hub_note_watches(w->hub);
     r->state = w;
     r->state_free = watch_free;
     return w;
@@ -178,6 +182,8 @@ void serve_watch(struct request *r)
         fetch_start(r, r->route.kind, r->route.ns, one, list_freshness(r), watch_fetched);
     else if (!w->at || w->at > w->hub->last || !w->hub->started)
         fetch_start(r, NULL, one, one, FRESH_LINEARIZABLE, watch_fetched);
+    else if (w->is_of_leases) /* See feed_listener.ignores_leases. */
+        fetch_start(r, NULL, one, one, FRESH_ANY, watch_fetched);
     else
         watch_open(w);
 }

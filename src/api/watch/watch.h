@@ -54,6 +54,7 @@ struct watch {
     bool bookmarks;      /* The value of ?allowWatchBookmarks. */
     bool initial_events; /* The value of ?sendInitialEvents. */
     bool failed;         /* An ERROR event was sent, and the watch ends at the next tick. */
+    bool is_of_leases;   /* The watch counts in the hub's lease_watches. */
     bool lags;           /* The watch is live, but its client reads too slowly. */
     uint64_t bookmark_ms, end_ms;
 };
@@ -81,6 +82,7 @@ struct watch_hub {
     struct burst burst;
     struct map topics;
     struct list watches, listeners;
+    unsigned lease_watches; /* This also counts the watches of Leases that have not begun. */
 };
 
 /* Creates a hub and subscribes it to the feed. */

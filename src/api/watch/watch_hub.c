@@ -93,6 +93,7 @@ struct feed_batch *watch_hub_batch(const struct watch_hub *h, size_t index)
 void watch_hub_note_watches(struct watch_hub *h)
 {
     atomic_store(&h->listener.unwatched, list_empty(&h->watches));
+    atomic_store(&h->listener.ignores_leases, !h->lease_watches);
 }
 
 void watch_hub_listen(struct watch_hub *h, struct hub_listener *f)

@@ -184,6 +184,7 @@ bool core_turn(struct core *core)
     late_work_turn(core);
     if (!core->recovers) sites_turn(core->sites);
     bool stops_actors = !core->options.is_recording && leader_actors_turn(core);
+    late_commit_turn(core);
     system_turn(core->system, core_now_ms(core));
     struct system_load load = system_load(core->system);
     bool peer_waits =

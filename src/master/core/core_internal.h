@@ -13,6 +13,9 @@ struct feed_publisher *feed_publisher_new(struct core *core);
 void feed_publisher_add(struct feed_publisher *f, struct feed_listener *l);
 /* Returns whether any edge has a client that is watching. */
 bool feed_publisher_is_watched(struct feed_publisher *f);
+bool feed_publisher_has_lease_watch(struct feed_publisher *f);
+/* Wakes the edges if changes to Leases have been waiting for them for a while. */
+void feed_publisher_turn(struct feed_publisher *f);
 /* Wakes the edges, which may have been sent batches without being woken. */
 void feed_publisher_wake(struct feed_publisher *f);
 /* Drops the cached earlier versions of objects, both here and on the edges. Call it after old values have been
@@ -37,6 +40,8 @@ void late_fold_keyframe(struct core *core, const struct keyframe_meta *meta);
 /* Records that work was deferred, so that late_work_turn does it after at most LATE_MS. */
 void late_work_add(struct core *core);
 void late_work_turn(struct core *core);
+/* Settles which followers may hear of commits late (late_commit.c). Call it before quorum_turn_ends. */
+void late_commit_turn(struct core *core);
 
 /* Initializes the gate (core_gate.c), which handles queries from the edges and reports this master's status. */
 void core_gate_init(struct core_gate *g, struct core *core);

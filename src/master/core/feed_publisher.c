@@ -12,6 +12,8 @@
 enum { RECENT_MAX = 8192, RECENT_BYTES = 16 << 20 };
 /* A batch with at least this many changes indicates a busy cluster. */
 enum { BUSY_CHANGES = 8 };
+/* After this time, an edge is woken even for changes that it ignores, so that they do not pile up. */
+enum { IGNORED_MS = 1000 };
 
 struct feed_publisher {
     struct subscriber subscriber;
@@ -20,6 +22,8 @@ struct feed_publisher {
     struct feed_change *pending;
     size_t count, cap;
     uint64_t first;
+    uint64_t sent;    /* The last revision of the last batch. */
+    uint64_t wake_ms; /* When the edges are woken for changes that they ignore, or 0. */
     struct recent_version {
         uint64_t revision;
         struct object *object;
@@ -69,15 +73,31 @@ static bool batch_may_wait(const struct feed_batch *b)
     return b->count >= BUSY_CHANGES;
 }
 
+/* An event that changes no object, such as an erasure, has a revision but is not among the changes. */
+static bool batch_has_only_leases(const struct feed_publisher *f, const struct feed_batch *b)
+{
+    for (size_t i = 0; i < b->count; i++) {
+        const struct feed_change *c = &b->changes[i];
+        if ((c->after ? c->after : c->before)->id->kind != kind_lease) return false;
+    }
+    return b->count && f->sent + b->count == b->last;
+}
+
 static void feed_publisher_send(struct feed_publisher *f, struct feed_batch *b)
 {
     assert(b->first <= b->last && b->last == f->core->world->revision);
-    bool may_wait = batch_may_wait(b);
+    bool may_wait = batch_may_wait(b), is_minor = batch_has_only_leases(f, b);
+    f->sent = b->last;
+    if (is_minor && f->core->elected_term)
+        quorum_note_minor_entry(f->core->quorum, f->core->world->index);
     list_each(it, &f->listeners)
     {
         struct feed_listener *l = container_of(it, struct feed_listener, link);
         feed_batch_ref(b);
-        if (may_wait && atomic_load(&l->unwatched)) {
+        if (is_minor && atomic_load(&l->ignores_leases)) {
+            inbox_post_quietly(l->home, feed_task_new(l, b, 0));
+            if (!f->wake_ms) f->wake_ms = core_now_ms(f->core) + IGNORED_MS;
+        } else if (may_wait && atomic_load(&l->unwatched)) {
             inbox_post_quietly(l->home, feed_task_new(l, b, 0));
             late_work_add(f->core);
         } else {
@@ -90,6 +110,23 @@ static void feed_publisher_send(struct feed_publisher *f, struct feed_batch *b)
 void feed_publisher_wake(struct feed_publisher *f)
 {
     list_each(it, &f->listeners) inbox_wake(container_of(it, struct feed_listener, link)->home);
+}
+
+void feed_publisher_turn(struct feed_publisher *f)
+{
+    if (!f->wake_ms || core_now_ms(f->core) < f->wake_ms) return;
+    f->wake_ms = 0;
+    feed_publisher_wake(f);
+}
+
+bool feed_publisher_has_lease_watch(struct feed_publisher *f)
+{
+    list_each(it, &f->listeners)
+    {
+        if (!atomic_load(&container_of(it, struct feed_listener, link)->ignores_leases))
+            return true;
+    }
+    return false;
 }
 
 bool feed_publisher_is_watched(struct feed_publisher *f)

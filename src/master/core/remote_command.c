@@ -62,6 +62,7 @@ static void remote_command_reply(struct core *core, const struct remote_command 
 {
     remote_command_tell(core, e, "result");
     core->answered_peer = true;
+    quorum_note_waiting_follower(core->quorum, e->from);
 }
 
 /* Returns whether the command is waiting for admission webhooks. The forwarding master must be notified of that,

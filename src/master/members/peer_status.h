@@ -40,6 +40,8 @@ struct peer_status {
     bool announced[FEATURE_COUNT];
     bool not_serving; /* The sender is currently not serving clients. */
     bool is_stopping; /* The sender is finishing its requests before it exits. */
+    /* The sender need not hear at once that Leases have changed (master/core/late_commit.c). */
+    bool accepts_late_commits;
     /* The free and total size of the disk that holds the sender's data. */
     uint64_t disk_free_bytes, disk_bytes;
     uint64_t sync_ms; /* How long a sync of that disk typically takes, or 0 if that is unknown. */
