@@ -21,6 +21,7 @@
 #include "api/write/contention.h"
 #include "api/write/equal_pods.h"
 #include "api/write/known_specs.h"
+#include "api/write/renewed_leases.h"
 
 #include "api/server/recording_mode.h"
 #include "api/webhooks/converter.h"
@@ -95,6 +96,7 @@ int api_start(struct api **out, const struct api_options *options, struct error 
     a->callers = caller_cache_new();
     a->equal_pods = equal_pods_new();
     a->known_specs = known_specs_new();
+    a->renewed_leases = mem_new(struct renewed_leases);
     a->access_events = access_events_new(a, options->audit);
     a->snapshots = snapshots_new();
     a->definitions = definitions_new(api_kind_changed, a);
@@ -200,6 +202,8 @@ void api_free(struct api *a)
     caller_cache_free(a->callers);
     equal_pods_free(a->equal_pods);
     known_specs_free(a->known_specs);
+    renewed_leases_forget(a->renewed_leases);
+    mem_free(a->renewed_leases);
     map_free(&a->contention_lines);
     auth_free(a->auth);
     if (!a->options.metrics) request_metrics_free(a->metrics);

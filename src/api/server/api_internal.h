@@ -14,6 +14,7 @@ struct caller_cache;
 struct definitions;
 struct equal_pods;
 struct known_specs;
+struct renewed_leases;
 struct flows;
 struct http_server;
 struct network_feed;
@@ -59,6 +60,7 @@ struct api {
     struct caller_cache *callers;
     struct equal_pods *equal_pods;
     struct known_specs *known_specs;
+    struct renewed_leases *renewed_leases;
     struct request_metrics *metrics;
     /* Records accesses in the log. It is NULL if none are recorded. */
     struct access_events *access_events;

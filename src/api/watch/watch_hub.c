@@ -13,6 +13,7 @@
 #include "api/server/pod_policies.h"
 #include "api/write/equal_pods.h"
 #include "api/write/known_specs.h"
+#include "api/write/renewed_leases.h"
 #include "base/inbox_budget.h"
 #include "base/mem.h"
 #include "base/search.h"
@@ -168,6 +169,7 @@ static void hub_reset(struct watch_hub *h, const struct feed_batch *b)
     while (h->batches) hub_drop_oldest(h);
     h->first_after = h->last = b->last;
     list_each_safe(it, &h->watches) watch_end(container_of(it, struct watch, link));
+    renewed_leases_forget(h->api->renewed_leases);
     pod_policies_load(h->api);
     legacy_setting_load(h->api);
     definitions_load(h->api);
@@ -190,6 +192,7 @@ static void hub_forget(struct watch_hub *h, const struct feed_batch *b)
     h->first_after = h->last = b->last;
     snapshots_expire(h->api->snapshots, UINT64_MAX);
     if (h->api->converter) h->api->converter->forget(h->api->converter);
+    renewed_leases_forget(h->api->renewed_leases);
     hub_clear_caches(h);
 }
 

@@ -22,6 +22,7 @@
 #include "api/write/pod_security.h"
 #include "api/write/policy_types.h"
 #include "api/write/prepare.h"
+#include "api/write/renewed_leases.h"
 #include "api/write/signer.h"
 #include "base/mem.h"
 #include "kube/crd/served.h"
@@ -82,6 +83,8 @@ static void mutate_answer(struct request *r, const struct result *result)
 {
     struct mutation *m = r->state;
     served_note_change(m->attempt.old, result->object, r->route.served);
+    if (result->http < 400 && m->has_version && !m->options.dry_run && !result->removed)
+        renewed_leases_keep(r->api->renewed_leases, result->object);
     bool was_stale = m->is_optimistic &&
                      (result->http == 409 || result->http == 404 || result->http == 413) &&
                      !result_is_denial(result);
@@ -405,18 +408,39 @@ static void mutate_confirmed(struct request *r, struct fetch *f)
     mutate_fetched(r, f);
 }
 
-static void mutate_fetched_own(struct request *r, struct fetch *f)
+/* `own` is NULL if this master has no such object. */
+static void mutate_attempt_own(struct request *r, struct object *own)
 {
     struct mutation *m = r->state;
     reply_withheld_begin(r);
-    if (f->count) mutate_attempt(r, f->objects[0]);
-    if (reply_withheld_end() || !f->count) {
+    if (own) mutate_attempt(r, own);
+    if (reply_withheld_end() || !own) {
         mutate_start(r);
     } else if (m->attempt.is_unchanged) {
         m->is_optimistic = false;
         fetch_start(r, r->route.kind, r->route.ns, r->route.name, FRESH_LINEARIZABLE,
                     mutate_confirmed);
     }
+}
+
+static void mutate_fetched_own(struct request *r, struct fetch *f)
+{
+    mutate_attempt_own(r, f->count ? f->objects[0] : NULL);
+}
+
+static void mutate_start_optimistic(struct request *r)
+{
+    const struct mutation *m = r->state;
+    uint64_t revision;
+    struct object *renewed = NULL;
+    if (r->route.kind == kind_lease && m->how == MUTATE_REPLACE &&
+        str_to_u64(mp_str(mp_path(mutate_read(&m->input), "metadata.resourceVersion")), &revision))
+        renewed = renewed_leases_take(r->api->renewed_leases, r->route.ns, r->route.name, revision);
+    if (renewed)
+        mutate_attempt_own(r, renewed);
+    else
+        fetch_start(r, r->route.kind, r->route.ns, r->route.name, FRESH_ANY, mutate_fetched_own);
+    object_unref(renewed);
 }
 
 void mutate_start(struct request *r)
@@ -427,7 +451,7 @@ void mutate_start(struct request *r)
     m->is_optimistic = !m->has_started && mutate_may_be_optimistic(r);
     m->has_started = true;
     if (m->is_optimistic)
-        fetch_start(r, r->route.kind, r->route.ns, r->route.name, FRESH_ANY, mutate_fetched_own);
+        mutate_start_optimistic(r);
     else
         fetch_start(r, r->route.kind, r->route.ns, r->route.name, FRESH_LINEARIZABLE,
                     mutate_fetched);
