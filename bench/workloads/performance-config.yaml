@@ -5,8 +5,9 @@
 #   performance        The sizes that are worth measuring. `logship bench run` selects these by default.
 #   table              The rows of `logship bench table`, in the order of this file.
 #   short              The rows of a smaller table, which Kubernetes finishes in minutes without a time limit.
+#   light              The rows about light use, slow disks and idleness.
 #   long               A size that takes Kubernetes about ten minutes on two CPUs.
-#   smoke              Like integration-test, for the workload that measures operations instead of pods.
+#   smoke              Like integration-test, for the workloads that measure operations instead of pods.
 #
 # A few pods precede each measurement, so that it does not include a scheduler's start.
 
@@ -394,6 +395,67 @@
              longDuration: 60s, statusUpdates: 500, renewals: 10000, lists: 200, watchedUpdates: 2000,
              rollouts: 100, newPods: 1000, listRate: 5}
 
+# A small cluster in which one thing happens at a time, so that no two operations share a commit.
+- name: Light
+  workloadTemplate:
+  - &light-nodes
+    opcode: createNodes
+    count: 10
+    nodeTemplatePath: templates/node.yaml
+    runPods: true
+  - &light-lease {opcode: createAny, namespace: light, templatePath: templates/lease.yaml}
+  - &light-application {opcode: createAny, namespace: light, templatePath: templates/small-application.yaml}
+  - &light-barrier {opcode: barrier, stageRequirement: Serving}
+  - &renewal
+    opcode: measureOperations
+    name: Lease renewal
+    operation: update
+    namespace: light
+    templatePath: templates/lease.yaml
+    field: spec.renewTime
+    warmUp: 20
+    count: 0
+    ratePerSecond: 20
+    durationParam: $duration
+  - &one-more-pod
+    opcode: measureOperations
+    name: one more pod until Ready
+    operation: scale
+    namespace: light
+    templatePath: templates/small-application.yaml
+    warmUp: 2
+    count: 0
+    ratePerSecond: 2
+    durationParam: $duration
+  workloads:
+  - name: Brief
+    labels: [smoke]
+    params: {duration: 500ms}
+  - name: 10Nodes
+    labels: [table, short, light]
+    params: {duration: 10s}
+
+# The same operations, first on this machine's disk and then on one whose syncs take 10 ms longer. Counting flushes
+# costs the servers CPU time, so it has a cluster of its own.
+- name: Flushes
+  workloadTemplate:
+  - *light-nodes
+  - *light-lease
+  - *light-application
+  - {<<: *light-application, namespace: slow}
+  - *light-barrier
+  - {<<: *renewal, countFlushes: true}
+  - {<<: *one-more-pod, countFlushes: true}
+  - {<<: *renewal, countFlushes: true, syncDelayParam: $syncDelay}
+  - {<<: *one-more-pod, countFlushes: true, syncDelayParam: $syncDelay, namespace: slow}
+  workloads:
+  - name: Brief
+    labels: [smoke]
+    params: {duration: 500ms, syncDelay: 10ms}
+  - name: 10Nodes
+    labels: [table, short, light]
+    params: {duration: 10s, syncDelay: 10ms}
+
 # A new cluster without nodes or pods, once the work of its start has ended.
 - name: Idle
   workloadTemplate:
@@ -403,5 +465,5 @@
     durationParam: $duration
   workloads:
   - name: Empty
-    labels: [table, short]
+    labels: [table, short, light]
     params: {rest: 5s, duration: 10s}

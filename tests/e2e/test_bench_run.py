@@ -182,12 +182,34 @@ class BenchRun(unittest.TestCase):
         self.assertEqual(results["Applications"]["measurements"][0]["until"], "serving")
 
     def test_everyday_operations(self) -> None:
-        results = self.run_workloads(0, SHIPPED, "--labels", "smoke")["Everyday"]["operations"]
+        results = self.run_workloads(0, SHIPPED, "--labels", "smoke", "--name", "Everyday")["Everyday"]["operations"]
         self.assertEqual([(each["operation"], each["operations"]) for each in results],
                          [("patch", 3), ("update", 5), ("list", 3), ("patch", 4), ("rollout", 2), ("schedule", 3)])
         self.assertAlmostEqual(results[0]["response_bytes"], 112000, delta=1000)
         self.assertEqual(results[1]["samples"], results[1]["rate_per_s"] // 8)
         self.assertLessEqual(results[1]["p50_ms"], results[1]["p99_ms"])
+
+    def test_light_use_of_a_running_cluster_has_costs_but_no_flushes(self) -> None:
+        results = self.run_workloads(0, SHIPPED, "--name", "Light|Flushes/Brief")
+        light = results["Light"]["operations"]
+        self.assertEqual([(each["operation"], each["samples"]) for each in light], [("update", 10), ("scale", 1)])
+        self.assertGreater(light[0]["cpu_us_per_sample"], 0)
+        self.assertNotIn("operations_per_s", light[0])
+        self.assertIn("flushes were not measured", " ".join(results["Flushes"]["notes"]))
+        self.assertEqual({key for each in results["Flushes"]["operations"] for key in each},
+                         {"side", "round", "name", "operation", "sync_delay_ms"})
+
+    def test_the_flushes_of_each_master_are_counted_and_delayed(self) -> None:
+        done = self.cluster.logship("bench", "run", SHIPPED, "--name", "Flushes/Brief", "-o", "json")
+        (result,) = json.loads(done.stdout)["workloads"]
+        renewal = result["operations"][2]
+        if "user notifications are not available" in " ".join(result.get("notes", [])):
+            self.assertNotIn("p50_ms", renewal)
+            return
+        self.assertEqual(len(renewal["flushes_by_store"]), 3)
+        self.assertGreaterEqual(sum(renewal["flushes_by_store"]), 1.99)  # A majority stores each renewal.
+        self.assertGreaterEqual(renewal["p50_ms"], renewal["sync_delay_ms"])
+        self.assertNotIn("cpu_us_per_sample", renewal)
 
     def test_a_steady_state_replaces_the_first_batch(self) -> None:
         results = self.run_workloads(0, SHIPPED, "--labels", "integration-test", "--steady", "200ms",
@@ -213,6 +235,7 @@ class BenchRun(unittest.TestCase):
         self.assertGreaterEqual(operation["operations"], 10)
         self.assertGreaterEqual(min(operation["seconds"], operation["rate_seconds"]), 0.15)
         self.assertGreater(idle["memory_mb"], 0)
+        self.assertIn("wakeups_per_s", idle)
         self.assertNotIn("start_ms", idle)
 
     def test_unknown_servers_do_not_fail_a_selection_with_the_idle_cluster(self) -> None:

@@ -7,18 +7,28 @@
 #include "base/str.h"
 
 #include <dirent.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
+
+/* Returns the number that follows `field` in a file of a process or thread, or NAN. */
+static double process_number(pid_t pid, const char *file, const char *field)
+{
+    buf_auto struct buf text = BUF_INIT;
+    mem_auto char *path = mem_printf("/proc/%d/%s", (int)pid, file);
+    if (files_read_all(path, &text, NULL)) return NAN;
+    const char *at = strstr(str_not_null(text.data), field);
+    return at ? strtod(at + strlen(field), NULL) : NAN;
+}
 
 static double status_mb(pid_t pid, const char *field)
 {
-    buf_auto struct buf text = BUF_INIT;
-    mem_auto char *path = mem_printf("/proc/%d/status", (int)pid);
-    if (files_read_all(path, &text, NULL)) return 0;
-    const char *at = strstr(text.data, field);
-    return at ? strtod(at + strlen(field), NULL) / 1024 : 0;
+    double kb = process_number(pid, "status", field);
+    return isnan(kb) ? 0 : kb / 1024;
 }
 
 double process_rss_mb(pid_t pid)
@@ -38,6 +48,31 @@ void process_peak_reset(pid_t pid)
     if (!f) return;
     fputs("5", f);
     fclose(f);
+}
+
+double process_written_kb(pid_t pid)
+{
+    /* A server writes files when it starts, so 0 means that its file system keeps no count, like tmpfs. */
+    double bytes = process_number(pid, "io", "\nwrite_bytes:");
+    return bytes > 0 ? bytes / 1024 : NAN;
+}
+
+double device_written_kb(const char *path)
+{
+    enum { SECTORS_COLUMN = 7, SECTORS_PER_KB = 2 };
+    buf_auto struct buf text = BUF_INIT;
+    struct stat st;
+    if (stat(path, &st)) return NAN;
+    mem_auto char *file =
+        mem_printf("/sys/dev/block/%u:%u/stat", major(st.st_dev), minor(st.st_dev));
+    int fd = files_exists(file) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    bool is_synced = fd >= 0 && !syncfs(fd);
+    if (fd >= 0) close(fd);
+    if (!is_synced || files_read_all(file, &text, NULL) || !text.len) return NAN;
+    double sectors = 0;
+    char *at = text.data;
+    for (int i = 0; i < SECTORS_COLUMN; i++) sectors = strtod(at, &at);
+    return sectors > 0 ? sectors / SECTORS_PER_KB : NAN;
 }
 
 double process_cpu_s(pid_t pid)
@@ -79,6 +114,50 @@ double control_plane_cpu_s(const struct control_plane *p)
     double total = 0;
     for (size_t i = 0; i < p->count; i++) total += process_cpu_s(p->pids[i]);
     return total;
+}
+
+struct thread_sleeps {
+    pid_t id;
+    double count;
+};
+
+/* Linux counts for each thread how often it went to sleep, and forgets that when the thread ends. */
+static double process_wakeups(pid_t pid, struct map *threads)
+{
+    mem_auto char *path = mem_printf("/proc/%d/task", (int)pid);
+    DIR *all = opendir(path);
+    double total = 0;
+    bool is_known = false;
+    for (const struct dirent *entry; all && (entry = readdir(all));) {
+        pid_t id = (pid_t)atoi(entry->d_name);
+        double count = id ? process_number(id, "status", "\nvoluntary_ctxt_switches:") : NAN;
+        if (isnan(count)) continue;
+        struct thread_sleeps *t = map_get(threads, &id, sizeof id);
+        if (!t) {
+            t = mem_new(struct thread_sleeps);
+            t->id = id;
+            map_put(threads, &t->id, sizeof t->id, t);
+        }
+        total += count - t->count;
+        t->count = count;
+        is_known |= count > 0;
+    }
+    if (all) closedir(all);
+    return is_known ? total : NAN;
+}
+
+double control_plane_wakeups(const struct control_plane *p, struct map *threads)
+{
+    double total = 0;
+    for (size_t i = 0; i < p->count; i++) total += process_wakeups(p->pids[i], threads);
+    return total;
+}
+
+void control_plane_threads_free(struct map *threads)
+{
+    struct thread_sleeps *t;
+    for (size_t i = 0; (t = map_next(threads, &i));) mem_free(t);
+    map_free(threads);
 }
 
 struct cost control_plane_cost(const struct control_plane *p)

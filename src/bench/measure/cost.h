@@ -1,6 +1,7 @@
-/* Measures the CPU time and resident memory of a cluster's processes, as Linux reports them. */
+/* Measures the CPU time, resident memory, writes and wake-ups of a cluster's processes, as Linux reports them. */
 #pragma once
 
+#include "base/map.h"
 #include "proto/record/record.h"
 
 #include <math.h>
@@ -17,6 +18,11 @@ double process_rss_mb(pid_t pid);
 /* Returns the peak resident memory since the last process_peak_reset. */
 double process_peak_mb(pid_t pid);
 void process_peak_reset(pid_t pid);
+/* Each returns the KB that have been written so far, or NAN if that is unknown. The first counts the pages that a
+ * process has dirtied or written directly. The second counts all writes to the block device that holds `path`, after
+ * it has synced the file system. */
+double process_written_kb(pid_t pid);
+double device_written_kb(const char *path);
 
 /* The maximum number of control plane processes that are measured. */
 enum { CONTROL_PLANE_MAX = 64 };
@@ -29,6 +35,10 @@ struct control_plane {
  * "etcd,kube-apiserver". Returns false if any name matches no process. */
 bool control_plane_add_named(struct control_plane *p, const char *names);
 double control_plane_cpu_s(const struct control_plane *p);
+/* Returns how often the threads have woken up since the previous call with `threads`, or NAN if that is unknown. The
+ * map starts empty, and the caller frees it with control_plane_threads_free. */
+double control_plane_wakeups(const struct control_plane *p, struct map *threads);
+void control_plane_threads_free(struct map *threads);
 
 struct cost {
     /* The CPU time of the first process, and the total of all others. */
@@ -51,6 +61,9 @@ void pod_cost_show(const struct pod_cost *c);
 /* Prints the results as one line of JSON. */
 void bench_print(struct record_field results);
 #define FIELD_ROUNDED(name, value) FIELD_INT(name, llrint(value))
+/* The field is left out if its value is NAN, which stands for a figure that was not measured. */
+#define FIELD_MEASURED(name, value)                                                                \
+    FIELD_IF(!isnan(value), FIELD_DOUBLE(name, round((value)*100) / 100))
 #define POD_COST_FIELDS(c)                                                                         \
     FIELD_GROUP(FIELD_DECIMAL("leader_rss_mb", (c).leader_rss_mb, 1),                              \
                 FIELD_DECIMAL("leader_cpu_us", (c).leader_cpu_us, 1),                              \

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "bench/measure/latencies.h"
 #include "proto/codec/json.h"
+#include "proto/object/condition.h"
 
 /* --- requests --- */
 
@@ -45,6 +46,11 @@ void operation_request(struct operations *o, struct operation_client *c, struct 
         api_request(t, "GET", 0, FIELD_NONE, "%s?resourceVersion=0", c->path.data);
         return;
     }
+    if (step->operation == OPERATION_SCALE) {
+        api_request(t, "PATCH", 0, RECORD(FIELD_MAP("spec", FIELD_UINT("replicas", ++c->created))),
+                    "%s", c->path.data);
+        return;
+    }
     workload_object_set(&c->object, FIELD_TEXT(step->field, &c->timestamp));
     if (step->operation == OPERATION_SCHEDULE) {
         name_operation_pod(o, c, c->created++, &t->name);
@@ -59,7 +65,7 @@ int operation_read_response(struct operations *o, struct operation_client *c,
                             const struct api_task *t)
 {
     struct api_client *api = &o->run->api;
-    if (api->err.code || o->step->operation == OPERATION_LIST) return api->err.code;
+    if (api->err.code || !o->step->field) return api->err.code;
     /* A server skips a write that changes nothing, which would look like a very fast update. */
     if (!t->response.n ||
         !memmem(t->response.p, t->response.n, c->timestamp.data, c->timestamp.len))
@@ -124,21 +130,37 @@ static void on_watched_outcome(void *ctx, struct mp object, bool deleted)
     if (is_done && !deleted) watch_has_shown(w, mp_str(mp_path(object, step->field)));
 }
 
+/* The operation scale has one client, so a pod that becomes ready in its namespace is the one that it has asked for. */
+static void on_watched_replica(void *ctx, struct mp pod, bool deleted)
+{
+    struct operation_watch *w = ctx;
+    struct operations *o = w->operations;
+    struct str name = mp_str(mp_path(pod, "metadata.name"));
+    bool is_ready = condition_is_true(mp_path(pod, "status.conditions"), STR("Ready"));
+    if (deleted || (is_ready && !str_eq(name, buf_str(&o->starting)))) return;
+    buf_clear(&o->starting);
+    if (is_ready)
+        watch_has_shown(w, buf_str(&o->clients->timestamp));
+    else
+        buf_append(&o->starting, name.p, name.n);
+}
+
 static int open_operation_watches(struct operations *o, const char *collection)
 {
     struct api_client *api = &o->run->api;
-    const char *dot = strrchr(o->step->field, '.');
+    const char *field = str_not_null(o->step->field), *dot = strrchr(field, '.');
     mem_auto char *first_page = mem_printf("%s?limit=1", collection);
     buf_auto struct buf list = BUF_INIT;
-    o->mark = mem_printf("\"%s\":\"", dot ? dot + 1 : o->step->field);
+    o->mark = mem_printf("\"%s\":\"", dot ? dot + 1 : field);
     int rc = api_fetch(api, first_page, &list);
     for (size_t i = 0; !rc && i < o->watch_count; i++) {
         struct operation_watch *w = &o->watches[i];
-        const struct api_watch_options options = {.path = collection,
-                                                  .line = i < o->step->watchers ? on_watched_line
-                                                                                : NULL,
-                                                  .event = on_watched_outcome,
-                                                  .ctx = w};
+        const struct api_watch_options options = {
+            .path = collection,
+            .line = i < o->step->watchers ? on_watched_line : NULL,
+            .event =
+                o->step->operation == OPERATION_SCALE ? on_watched_replica : on_watched_outcome,
+            .ctx = w};
         w->operations = o;
         w->watch = api_watch_start(api, options,
                                    mp_str(mp_path(mp_read_buf(&list), "metadata.resourceVersion")));
@@ -175,6 +197,14 @@ static int open_operation_client(struct operations *o, uint32_t position,
                         "the workload has not created %s, so it may not change it", c->path.data);
     run_put_subresources(step, &c->path);
     if (step->operation == OPERATION_UPDATE) return api_fetch(&r->api, c->path.data, &c->object);
+    if (step->operation == OPERATION_SCALE) {
+        /* An earlier step may have scaled the Deployment. */
+        buf_clear(&c->object);
+        rc = api_fetch(&r->api, c->path.data, &c->object);
+        if (!rc)
+            c->created = (uint64_t)mp_i64(mp_path(mp_read_buf(&c->object), "spec.replicas"), 0);
+        return rc;
+    }
     buf_clear(&c->object);
     record_write(&c->object, RECORD(FIELD_NONE));
     return 0;
@@ -186,11 +216,12 @@ int operations_open(struct operations *o)
     const struct plan_step *step = o->step;
     struct mp objects = r->templates[step->index]->kept[0];
     struct mp last = mp_at(objects, objects.count - 1);
-    /* These two operations need one more watch, which shows their outcome. */
-    const char *kind = step->operation == OPERATION_ROLLOUT    ? "Deployment"
-                       : step->operation == OPERATION_SCHEDULE ? "Pod"
-                                                               : NULL;
-    buf_auto struct buf collection = BUF_INIT;
+    /* These operations need one more watch, which shows their outcome. */
+    static const char *const kinds[] = {[OPERATION_ROLLOUT] = "Deployment",
+                                        [OPERATION_SCHEDULE] = "Pod",
+                                        [OPERATION_SCALE] = "Deployment"};
+    const char *kind = kinds[step->operation];
+    buf_auto struct buf collection = BUF_INIT, pod = BUF_INIT;
     o->watch_count = step->watchers + (kind != NULL);
     o->watches = arena_array(r->arena, struct operation_watch, o->watch_count + 1);
     o->clients = arena_array(r->arena, struct operation_client, step->clients);
@@ -202,6 +233,11 @@ int operations_open(struct operations *o)
     for (size_t i = 0; !rc && i < step->clients; i++)
         rc = open_operation_client(o, objects.count - 1, &o->clients[i]);
     if (rc || !o->watch_count) return rc;
+    if (step->operation == OPERATION_SCALE) {
+        record_write(&pod, RECORD(FIELD_TEXT("apiVersion", "v1"), FIELD_TEXT("kind", "Pod")));
+        last = mp_read_buf(&pod);
+        run_discover(r, last);
+    }
     rc = run_path(r, last, step->ns, (struct str){0}, &collection);
     return rc ? rc : open_operation_watches(o, arena_text(r->arena, buf_str(&collection)));
 }
@@ -216,5 +252,6 @@ void operations_close(struct operations *o)
         buf_free(&o->clients[i].timestamp);
     }
     map_free(&o->by_timestamp);
+    buf_free(&o->starting);
     mem_free(o->mark);
 }

@@ -11,7 +11,7 @@ struct operation_client {
     struct buf path, object, timestamp;
     uint64_t index;   /* The position of its operation in the series. */
     uint64_t awaited; /* The operation awaits one response, and an event from each watch. */
-    uint64_t created, removed; /* The numbers of its pods, in the operation schedule. */
+    uint64_t created, removed; /* The numbers of its pods, in the operations schedule and scale. */
     bool *shown;               /* Whether each watch has shown the operation. */
 };
 
@@ -24,7 +24,8 @@ struct operations {
     int64_t timestamp_us;    /* The latest timestamp. */
     struct operation_watch *watches;
     size_t watch_count;
-    char *mark; /* The JSON text that precedes the field's value. */
+    struct buf starting; /* In the operation scale, the name of the pod that is not ready yet. */
+    char *mark;          /* The JSON text that precedes the field's value. */
     /* The remaining fields describe the series that is running. */
     struct api_job job;
     uint64_t start_ns, progress_ns, finished, response_bytes;

@@ -228,9 +228,13 @@ int run_measure_idle(struct run *r, const struct plan_step *step)
                         RECORD(FIELD_TEXT("name", "idle"), FIELD_UINT("processes", 0)));
         return 0;
     }
+    struct map threads = {0};
+    control_plane_wakeups(servers, &threads);
     uint64_t start_ns = uv_hrtime();
     double before_s = control_plane_cpu_s(servers);
     int rc = api_pause(&r->api, (double)step->duration_ns / 1e9);
+    double wakeups = control_plane_wakeups(servers, &threads);
+    control_plane_threads_free(&threads);
     for (size_t i = 0; !rc && i < servers->count; i++)
         if (!process_rss_mb(servers->pids[i])) rc = api_fail(&r->api, E_IO, "a server has exited");
     if (rc) return rc;
@@ -242,6 +246,7 @@ int run_measure_idle(struct run *r, const struct plan_step *step)
                            FIELD_DOUBLE("seconds", round(seconds * 1e3) / 1e3),
                            FIELD_ROUNDED("memory_mb", after.first_mb + after.other_mb),
                            FIELD_DOUBLE("cpu_ms_per_s", round(cpu_s / seconds * 1e5) / 100),
+                           FIELD_MEASURED("wakeups_per_s", wakeups / seconds),
                            FIELD_IF(r->cluster->temporary,
                                     FIELD_ROUNDED("start_ms", r->cluster->start_s * 1e3))));
     return 0;

@@ -1,5 +1,5 @@
-/* The step measureOperations. Its clients repeat one operation, first at a fixed rate for the latencies, and then as
- * fast as the cluster allows for the throughput and the CPU time. */
+/* The step measureOperations. Its clients repeat one operation, first at a fixed rate for the latencies and the cost
+ * of light use, and then as fast as the cluster allows for the throughput and the CPU time. */
 #include "bench/run/operations.h"
 
 #include "bench/measure/latencies.h"
@@ -12,6 +12,8 @@
 enum { SECOND_NS = 1000 * 1000 * 1000 };
 /* New CRDs and controllers with long queues keep Kubernetes busy for seconds, which must not count against it. */
 enum { SETUP_WAIT_S = 10 };
+/* In light use, the Events and statuses that follow an operation are too little work to show in the CPU time. */
+static const double AFTERMATH_S = 0.25;
 
 static uint64_t operation_due_ns(const struct operations *o, uint64_t index)
 {
@@ -125,7 +127,63 @@ static int run_series(struct operations *o, uint64_t count, uint64_t per_s, doub
     return api->err.code;
 }
 
+/* What the servers have used so far, or for each operation. A figure that was not measured is NAN. */
+struct rate_cost {
+    double cpu_us, device_kb;
+    double written_kb[CONTROL_PLANE_MAX], flushes[CONTROL_PLANE_MAX]; /* One for each store. */
+};
+
+/* The counter slows the servers down, so it excludes the other figures. */
+static struct rate_cost rate_cost_read(const struct run *r)
+{
+    const struct test_cluster *c = r->cluster;
+    const struct control_plane *servers = &c->control_plane;
+    bool is_plain = !r->workload->plan.counts_flushes;
+    uint64_t flushes[CONTROL_PLANE_MAX];
+    struct error err = {0};
+    bool is_counted = c->flushes && !flush_counter_read(c->flushes, flushes, &err);
+    if (err.code) workload_note(&r->result->notes, "flushes were not measured: %s", err.text);
+    struct rate_cost cost = {
+        .cpu_us = is_plain && servers->count ? control_plane_cpu_s(servers) * 1e6 : NAN,
+        .device_kb = is_plain && c->dir ? device_written_kb(c->dir) / (double)c->store_count : NAN};
+    for (size_t i = 0; i < c->store_count; i++) {
+        cost.written_kb[i] = is_plain ? process_written_kb(servers->pids[i]) : NAN;
+        cost.flushes[i] = is_counted ? (double)flushes[i] : NAN;
+    }
+    return cost;
+}
+
+static struct rate_cost rate_cost_since(const struct run *r, const struct rate_cost *before,
+                                        double operations)
+{
+    struct rate_cost cost = rate_cost_read(r);
+    cost.cpu_us = (cost.cpu_us - before->cpu_us) / operations;
+    cost.device_kb = (cost.device_kb - before->device_kb) / operations;
+    for (size_t i = 0; i < r->cluster->store_count; i++) {
+        cost.written_kb[i] = (cost.written_kb[i] - before->written_kb[i]) / operations;
+        cost.flushes[i] = (cost.flushes[i] - before->flushes[i]) / operations;
+    }
+    return cost;
+}
+
+/* Lists a figure of each store, and returns their mean. If one is unknown, the list stays empty and the mean is NAN. */
+static double list_stores(const double *values, size_t count, struct record_list *out)
+{
+    double sum = count ? 0 : NAN;
+    for (size_t i = 0; i < count; i++) sum += values[i];
+    if (isnan(sum)) return NAN;
+    for (size_t i = 0; i < count; i++) record_list_add(out, FIELD_MEASURED(NULL, values[i]));
+    return sum / (double)count;
+}
+
+static int await_aftermath(struct operations *o, double limit_s)
+{
+    int rc = o->step->count ? 0 : api_pause(&o->run->api, AFTERMATH_S);
+    return rc ? rc : run_await_idle_servers(o->run, limit_s);
+}
+
 struct operation_results {
+    struct rate_cost cost;
     uint64_t samples;
     struct record_list latencies;
     struct bench_times latency, late;
@@ -144,12 +202,16 @@ static int measure_fixed_rate(struct operations *o, struct operation_results *x)
         x->samples = (uint64_t)fmin(least, WORKLOAD_COUNT_MAX);
     o->latency_ms = arena_array(o->run->arena, double, x->samples);
     o->late_ms = arena_array(o->run->arena, double, x->samples);
-    int rc = run_await_idle_servers(o->run, SETUP_WAIT_S);
+    int rc = await_aftermath(o, SETUP_WAIT_S);
+    const struct rate_cost before = rate_cost_read(o->run);
     double client_cpu_s = process_cpu_s(uv_os_getpid());
     if (!rc) rc = run_series(o, x->samples, step->per_s, 0);
     if (rc) return rc;
     x->rate_seconds = bench_seconds_since(o->start_ns);
     x->rate_client_cpu_s = process_cpu_s(uv_os_getpid()) - client_cpu_s;
+    rc = await_aftermath(o, RUN_IDLE_WAIT_S);
+    if (rc) return rc;
+    x->cost = rate_cost_since(o->run, &before, (double)x->samples);
     x->late = bench_times_of(o->late_ms, x->samples);
     for (uint64_t i = 0; options->keeps_samples && i < x->samples; i++)
         record_list_add(&x->latencies, FIELD_DOUBLE(NULL, round(o->latency_ms[i] * 100) / 100));
@@ -176,48 +238,91 @@ static int measure_full_speed(struct operations *o, struct operation_results *x)
     return rc;
 }
 
+static void put_fixed_rate(const struct operations *o, const struct operation_results *x,
+                           struct buf *out)
+{
+    const struct plan_step *step = o->step;
+    size_t stores = o->run->cluster->store_count;
+    record_list_auto struct record_list all_kb = {0}, all_flushes = {0};
+    double kb = list_stores(x->cost.written_kb, stores, &all_kb);
+    double flushes = list_stores(x->cost.flushes, stores, &all_flushes);
+    record_write(out,
+                 RECORD(FIELD_UINT("rate_per_s", step->per_s), FIELD_UINT("samples", x->samples),
+                        FIELD_DOUBLE("rate_seconds", round(x->rate_seconds * 1e3) / 1e3),
+                        FIELD_BOOL("sustained", x->sustained),
+                        FIELD_MEASURED("p50_ms", x->latency.p50_ms),
+                        FIELD_MEASURED("p99_ms", x->latency.p99_ms),
+                        FIELD_ROUNDED("client_late_us", x->late.p50_ms * 1e3),
+                        FIELD_ROUNDED("client_cpu_us_per_sample",
+                                      x->rate_client_cpu_s * 1e6 / (double)x->samples),
+                        FIELD_MEASURED("cpu_us_per_sample", round(x->cost.cpu_us)),
+                        FIELD_MEASURED("written_kb_per_sample", kb),
+                        OMIT_EMPTY(FIELD_LIST("written_kb_by_store", &all_kb)),
+                        FIELD_MEASURED("device_kb_per_sample", x->cost.device_kb),
+                        FIELD_MEASURED("flushes_per_sample", flushes),
+                        OMIT_EMPTY(FIELD_LIST("flushes_by_store", &all_flushes)),
+                        OMIT_EMPTY(FIELD_LIST("latencies_ms", &x->latencies))));
+}
+
 static void put_operation_results(const struct operations *o, const struct operation_results *x)
 {
     const struct plan_step *step = o->step;
     struct run *r = o->run;
-    double count = (double)o->finished, per_s = round(count / x->seconds * 100) / 100;
-    double p50_ms = round(x->latency.p50_ms * 100) / 100, cpu_us = x->cpu_s * 1e6 / count;
-    double p99_ms = round(x->latency.p99_ms * 100) / 100;
+    double count = step->count ? (double)o->finished : NAN, per_s = count / x->seconds;
+    double cpu_us = x->cpu_s * 1e6 / count;
     bool local = r->cluster->control_plane.count;
+    buf_auto struct buf fixed = BUF_INIT;
+    if (x->samples) put_fixed_rate(o, x, &fixed);
     record_list_add(
         &r->result->measurements,
-        RECORD(
-            FIELD_TEXT("name", step->name), FIELD_TEXT("operation", step->operation_name),
-            FIELD_UINT("operations", o->finished),
-            FIELD_DOUBLE("seconds", round(x->seconds * 1e3) / 1e3),
-            FIELD_DOUBLE("operations_per_s", per_s),
-            FIELD_IF(local, FIELD_ROUNDED("cpu_us_per_operation", cpu_us)),
-            FIELD_ROUNDED("client_cpu_us_per_operation", x->client_cpu_s * 1e6 / count),
-            FIELD_ROUNDED("response_bytes", (double)o->response_bytes / count),
-            FIELD_IF(step->samples,
-                     FIELD_GROUP(FIELD_UINT("rate_per_s", step->per_s),
-                                 FIELD_UINT("samples", x->samples),
-                                 FIELD_DOUBLE("rate_seconds", round(x->rate_seconds * 1e3) / 1e3),
-                                 FIELD_BOOL("sustained", x->sustained),
-                                 FIELD_DOUBLE("p50_ms", p50_ms), FIELD_DOUBLE("p99_ms", p99_ms),
-                                 FIELD_ROUNDED("client_late_us", x->late.p50_ms * 1e3),
-                                 FIELD_ROUNDED("client_cpu_us_per_sample",
-                                               x->rate_client_cpu_s * 1e6 / (double)x->samples),
-                                 OMIT_EMPTY(FIELD_LIST("latencies_ms", &x->latencies))))));
+        RECORD(FIELD_TEXT("name", step->name), FIELD_TEXT("operation", step->operation_name),
+               FIELD_IF(
+                   step->count,
+                   FIELD_GROUP(
+                       FIELD_UINT("operations", o->finished),
+                       FIELD_DOUBLE("seconds", round(x->seconds * 1e3) / 1e3),
+                       FIELD_MEASURED("operations_per_s", per_s),
+                       FIELD_IF(local, FIELD_ROUNDED("cpu_us_per_operation", cpu_us)),
+                       FIELD_ROUNDED("client_cpu_us_per_operation", x->client_cpu_s * 1e6 / count),
+                       FIELD_ROUNDED("response_bytes", (double)o->response_bytes / count))),
+               FIELD_IF(step->counts_flushes,
+                        FIELD_DOUBLE("sync_delay_ms", (double)step->sync_delay_ns / 1e6)),
+               FIELD_IF(x->samples, FIELD_ITEMS_OF(mp_read_buf(&fixed)))));
     if (!r->options->report) return;
     mem_auto char *title = mem_printf("%s: %s", r->workload->plan.workload->name, step->name);
     bench_report_add(
         r->options->report,
-        RECORD(FIELD_TEXT("name", title), FIELD_TEXT("side", str_not_null(r->side)),
-               FIELD_MAP("figures", FIELD_UINT("Operations", o->finished),
-                         FIELD_DOUBLE("Operations per second", per_s),
-                         FIELD_IF(local, FIELD_ROUNDED("CPU time per operation (us)", cpu_us)),
-                         FIELD_IF(step->samples,
-                                  FIELD_GROUP(
-                                      FIELD_UINT("Fixed rate per second", step->per_s),
-                                      FIELD_BOOL("Rate sustained", x->sustained),
-                                      FIELD_DOUBLE("Median latency (ms)", p50_ms),
-                                      FIELD_DOUBLE("99th percentile of latency (ms)", p99_ms))))));
+        RECORD(
+            FIELD_TEXT("name", title), FIELD_TEXT("side", str_not_null(r->side)),
+            FIELD_MAP("figures", FIELD_IF(step->count, FIELD_UINT("Operations", o->finished)),
+                      FIELD_MEASURED("Operations per second", per_s),
+                      FIELD_IF(local && step->count,
+                               FIELD_ROUNDED("CPU time per operation (us)", cpu_us)),
+                      FIELD_IF(x->samples,
+                               FIELD_GROUP(FIELD_UINT("Fixed rate per second", step->per_s),
+                                           FIELD_BOOL("Rate sustained", x->sustained),
+                                           FIELD_MEASURED("Median latency (ms)", x->latency.p50_ms),
+                                           FIELD_MEASURED("99th percentile of latency (ms)",
+                                                          x->latency.p99_ms))))));
+}
+
+/* Returns false, with a note, if the step needs a flush counter that this cluster lacks. Latencies without the delay
+ * must not pass for those of a slow disk. */
+static bool start_counting(struct run *r, const struct plan_step *step)
+{
+    const struct test_cluster *c = r->cluster;
+    uint64_t flushes[CONTROL_PLANE_MAX];
+    struct error err = {0};
+    if (!step->counts_flushes) return true;
+    if (!c->flushes) {
+        error_set(&err, E_UNSUPPORTED, "this needs a cluster that the benchmark starts");
+    } else if (!flush_counter_read(c->flushes, flushes, &err)) {
+        flush_counter_restart(c->flushes, c->control_plane.pids, c->store_count,
+                              step->sync_delay_ns);
+        return true;
+    }
+    workload_note(&r->result->notes, "flushes were not measured: %s", err.text);
+    return false;
 }
 
 int run_measure_operations(struct run *r, const struct plan_step *step)
@@ -226,13 +331,18 @@ int run_measure_operations(struct run *r, const struct plan_step *step)
     struct operations *o = arena_new_of(r->arena, struct operations);
     struct operation_results x = {0};
     *o = (struct operations){.run = r, .step = step};
+    if (!start_counting(r, step)) {
+        put_operation_results(o, &x);
+        return 0;
+    }
     int rc = operations_open(o);
     /* The client's kubelet has connections of its own, and earlier watches may have used up the open ones. */
     unsigned kubelets = r->kubelet_nodes.count ? r->options->connections : 0;
     if (!rc) rc = run_open_connections(r, (unsigned)step->clients + kubelets);
-    if (!rc) rc = run_series(o, step->warm_up, 0, run_warm_up_s(r->options));
+    /* In light use, all sides get the same number of operations before the measurement. */
+    if (!rc) rc = run_series(o, step->warm_up, 0, step->count ? run_warm_up_s(r->options) : 0);
     if (!rc && step->samples) rc = measure_fixed_rate(o, &x);
-    if (!rc) rc = measure_full_speed(o, &x);
+    if (!rc && step->count) rc = measure_full_speed(o, &x);
     if (!rc) put_operation_results(o, &x);
     record_list_free(&x.latencies);
     operations_close(o);

@@ -31,8 +31,8 @@ void bench_catch_interrupts(void)
     }
 }
 
-int child_start(const char *program, const char *const *argv, const char *log, pid_t *out,
-                struct error *err)
+int child_start(const char *program, const char *const *argv, const char *log,
+                struct flush_counter *counter, pid_t *out, struct error *err)
 {
     int output = open(log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
     if (output < 0) return files_errno(err, "create", log);
@@ -43,12 +43,14 @@ int child_start(const char *program, const char *const *argv, const char *log, p
         dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
         dup2(output, STDOUT_FILENO);
         dup2(output, STDERR_FILENO);
+        if (counter) flush_counter_in_child(counter);
         if (getppid() == parent) execvp(program, (char *const *)argv);
         dprintf(STDERR_FILENO, "cannot run %s: %s\n", program, strerror(errno));
         _exit(127);
     }
     int rc = pid < 0 ? files_errno(err, "start", program) : 0;
     close(output);
+    if (!rc && counter) flush_counter_in_parent(counter);
     if (!rc) *out = pid;
     return rc;
 }
@@ -63,10 +65,11 @@ static int child_failure(const char *name, const char *log, struct error *err)
     return error_set(err, E_IO, "%s failed: %.*s", name, STR_ARGS(last));
 }
 
-int child_run(const char *program, const char *const *argv, const char *log, struct error *err)
+int child_run(const char *program, const char *const *argv, const char *log,
+              struct flush_counter *counter, struct error *err)
 {
     pid_t pid = 0;
-    int status = -1, rc = child_start(program, argv, log, &pid, err);
+    int status = -1, rc = child_start(program, argv, log, counter, &pid, err);
     if (rc) return rc;
     waitpid(pid, &status, 0);
     mem_auto char *name = mem_printf("'%s %s'", argv[0], argv[1]);
@@ -102,7 +105,7 @@ int child_capture(const char *const *argv, struct buf *out, struct error *err)
     char log[] = "/tmp/logship-output-XXXXXX";
     int fd = mkstemp(log);
     if (fd < 0) return files_errno(err, "create", log);
-    int rc = child_run(argv[0], argv, log, err);
+    int rc = child_run(argv[0], argv, log, NULL, err);
     if (!rc) rc = files_read_all(log, out, err);
     close(fd);
     unlink(log);

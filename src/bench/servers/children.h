@@ -3,6 +3,7 @@
 
 #include "base/buf.h"
 #include "base/error.h"
+#include "bench/measure/flush_counter.h"
 
 #include <signal.h>
 #include <sys/types.h>
@@ -12,11 +13,13 @@ extern volatile sig_atomic_t bench_interrupts;
 void bench_catch_interrupts(void);
 
 /* Starts a program, which is looked up on PATH unless its name has a slash, with its output appended to `log`. The
- * program has its own process group, so that Ctrl-C does not reach it, and it is killed if this process dies. */
-int child_start(const char *program, const char *const *argv, const char *log, pid_t *out,
-                struct error *err);
+ * program has its own process group, so that Ctrl-C does not reach it, and it is killed if this process dies.
+ * Unless `counter` is NULL, it counts the flushes of the program and its descendants. */
+int child_start(const char *program, const char *const *argv, const char *log,
+                struct flush_counter *counter, pid_t *out, struct error *err);
 /* Runs a program to its end. If it fails, the error ends with the last line of its output. */
-int child_run(const char *program, const char *const *argv, const char *log, struct error *err);
+int child_run(const char *program, const char *const *argv, const char *log,
+              struct flush_counter *counter, struct error *err);
 /* Runs the program argv[0] like child_run, and appends its output to `out`. */
 MUST_CHECK int child_capture(const char *const *argv, struct buf *out, struct error *err);
 /* Returns an error like that of child_run if the program has exited, and then sets *pid to 0. */

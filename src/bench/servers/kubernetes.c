@@ -185,7 +185,8 @@ static int start_program(struct kubernetes *k, enum kubernetes_program program, 
         if (k->controllers & 1u << i) argv[count++] = kube_controller_flags[i];
     if (program == KUBE_SCHEDULER && k->scoring.strategy) argv[count] = config;
     mem_auto char *log = program_log(k, program);
-    int rc = child_start(argv[0], argv, log, &k->pids[program], err);
+    int rc = child_start(argv[0], argv, log, program == KUBE_ETCD ? k->flushes : NULL,
+                         &k->pids[program], err);
     arena_free(strings);
     return rc;
 }

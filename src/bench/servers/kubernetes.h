@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/error.h"
-#include "bench/measure/cost.h"
+#include "bench/measure/flush_counter.h"
 
 enum kubernetes_program {
     KUBE_ETCD,
@@ -27,9 +27,10 @@ struct kubernetes_scoring {
 bool kubernetes_has_strategy(const char *name);
 
 struct kubernetes {
-    /* The caller sets these two fields. `controllers` has the bits of enum kubernetes_controllers. */
+    /* The caller sets these three fields. `controllers` has the bits of enum kubernetes_controllers. */
     unsigned controllers;
     struct kubernetes_scoring scoring;
+    struct flush_counter *flushes; /* The counter for etcd, or NULL. */
     const char *dir;
     pid_t pids[KUBE_PROGRAMS];
     unsigned ports[KUBE_PROGRAMS], peer_port;
@@ -38,7 +39,8 @@ struct kubernetes {
 /* Returns an error that names the programs that are not on PATH. */
 int kubernetes_check_programs(bool controllers, struct error *err);
 
-/* Writes DIR/kubeconfig, starts the programs, waits for them, and adds them to `out`. `dir` must outlive them. */
+/* Writes DIR/kubeconfig, starts the programs, waits for them, and adds them to `out`, with etcd first.
+ * `dir` must outlive them. */
 int kubernetes_start(struct kubernetes *k, const char *dir, struct control_plane *out,
                      struct error *err);
 void kubernetes_stop(struct kubernetes *k);

@@ -33,7 +33,7 @@ static int simulator_start(struct test_cluster *c, const char *const options[][2
         if (is_own_label(labels.items[i])) arg_list_add(&a, "--label", labels.items[i]);
     cluster_join_options(&c->logship, &a);
     mem_grow(c->simulators, c->simulator_count, c->simulator_cap, 8);
-    int rc = child_start(cluster_choice_program(c->choice), a.words.items + first, log,
+    int rc = child_start(cluster_choice_program(c->choice), a.words.items + first, log, NULL,
                          &c->simulators[c->simulator_count], err);
     c->simulator_count += !rc;
     return rc;

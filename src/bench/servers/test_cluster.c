@@ -70,6 +70,7 @@ static int connect_to_dir(struct test_cluster *c, const char *dir, struct error 
     if (!tls) return err->code;
     for (struct polling p = polling_start(LEADER_WAIT_MS, LEADER_POLL_MS); polling_next(&p);) {
         unsigned leader = find_masters(&c->logship, &c->control_plane);
+        c->store_count = c->control_plane.count;
         istr address = leader ? cluster_api_address(&c->logship, leader) : NULL;
         if (address) return session_open_at(address, tls, BENCH_AGENT, &c->session, err);
         if (!c->control_plane.count || bench_interrupts) break;
@@ -104,7 +105,7 @@ static int start_logship(struct test_cluster *c, struct error *err)
     for (size_t i = 0; i < COUNT_OF(options); i++)
         if (options[i][1]) arg_list_add(&a, options[i][0], options[i][1]);
     arg_list_add(&a, "--detach", NULL);
-    int rc = child_run(cluster_choice_program(choice), a.words.items, log, err);
+    int rc = child_run(cluster_choice_program(choice), a.words.items, log, c->flushes, err);
     mem_free(a.words.items);
     return rc ? rc : connect_to_dir(c, dir, err);
 }
@@ -128,7 +129,9 @@ static int start_kubernetes(struct test_cluster *c, unsigned controllers, struct
 {
     mem_auto char *kubeconfig = mem_printf("%s/kubeconfig", c->dir);
     const struct access_options access = {.kubeconfig = kubeconfig, .proxy = ACCESS_PROXY_IGNORED};
-    c->kubernetes = (struct kubernetes){.controllers = controllers, .scoring = c->choice->scoring};
+    c->kubernetes = (struct kubernetes){
+        .controllers = controllers, .scoring = c->choice->scoring, .flushes = c->flushes};
+    c->store_count = 1;
     int rc = kubernetes_start(&c->kubernetes, c->dir, &c->control_plane, err);
     return rc ? rc : connect_to_kubeconfig(c, &access, err);
 }
@@ -143,6 +146,7 @@ int test_cluster_open(struct test_cluster *c, struct cluster_choice *choice, uns
     c->dir = mem_printf("%s/logship-bench-XXXXXX", parent_directory());
     if (!mkdtemp(c->dir)) return files_errno(err, "create a directory in", parent_directory());
     c->temporary = true;
+    if (choice->counts_flushes) c->flushes = flush_counter_new();
     uint64_t start_ns = uv_hrtime();
     int rc = choice->source == CLUSTER_NEW_LOGSHIP ? start_logship(c, err)
                                                    : start_kubernetes(c, controllers, err);
@@ -168,7 +172,7 @@ static bool stop_logship(struct test_cluster *c)
     if (c->logship.path) running = processes_read(&c->logship);
     for (size_t i = 0; i < running.count; i++) kill(running.items[i].pid, STOP_SIGNAL);
     processes_free(&running);
-    if (!files_exists(pids) || !child_run(cluster_choice_program(c->choice), argv, log, &err))
+    if (!files_exists(pids) || !child_run(cluster_choice_program(c->choice), argv, log, NULL, &err))
         return true;
     fprintf(stderr, "logship bench: %s; the cluster remains in %s\n", err.text, dir);
     return false;
@@ -184,6 +188,7 @@ void test_cluster_close(struct test_cluster *c)
         print_line(stderr, "the files and logs of the cluster are kept in %s", c->dir);
     else if (stopped)
         path_remove_tree(c->dir);
+    flush_counter_free(c->flushes);
     mem_free(c->simulators);
     mem_free(c->logship.path);
     mem_free(c->dir);

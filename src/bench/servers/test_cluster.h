@@ -30,6 +30,7 @@ struct cluster_choice {
     const struct initial_nodes
         *nodes; /* It is NULL if the benchmark creates Node objects itself. */
     struct kubernetes_scoring scoring; /* It applies to a new Kubernetes cluster. */
+    bool counts_flushes;               /* A new cluster gets a flush counter. */
     const char *dir;
     struct access_options access;
     const char *processes; /* The program names of a kubeconfig's control plane, or NULL. */
@@ -51,6 +52,9 @@ struct test_cluster {
     struct cluster_choice *choice;
     struct session *session; /* In a local cluster it uses the leader, which responds fastest. */
     struct control_plane control_plane;
+    /* So many of its first processes are known to store the cluster's data: all masters, or etcd. */
+    size_t store_count;
+    struct flush_counter *flushes; /* It is NULL unless the flushes of these are counted. */
     bool keeps_files; /* The temporary directory remains, so that a failure can be examined. */
     bool temporary;   /* The cluster exists only for this run. */
     double start_s;   /* The time that a temporary cluster took to become ready. */

@@ -26,6 +26,7 @@ static void suite_run_side(struct suite *s, struct suite_entry *e, size_t i,
     unsigned controllers = e->loaded.needs_controllers;
     if (controllers && options->steady_s > 0 && e->loaded.replaceable)
         controllers |= CONTROLLERS_OF_GARBAGE;
+    s->sides[i].counts_flushes = e->loaded.plan.counts_flushes;
     result->err.code = test_cluster_open(&cluster, &s->sides[i], controllers, &result->err);
     if (!result->err.code) run_workload(&e->loaded, options, &cluster, side, result);
     test_cluster_close(&cluster);

@@ -136,11 +136,16 @@ static void put_operations(const struct mp *rounds, size_t count, struct buf *ou
         {.field = "operations", .before = ": ", .after = " operations"},
         {.field = "operations_per_s", .before = ", ", .after = "/s", .decimals = 1},
         {.field = "cpu_us_per_operation", .before = ", ", .after = " us of CPU time each"},
+        {.field = "sync_delay_ms", .before = ", syncs delayed by ", .after = " ms"},
         {.field = "rate_per_s", .before = "; at ", .after = "/s"},
         {.field = "p50_ms", .before = ", P50 ", .after = " ms", .decimals = 1},
         {.field = "p99_ms", .before = ", P99 ", .after = " ms", .decimals = 1},
+        {.field = "cpu_us_per_sample", .before = ", ", .after = " us of CPU time each"},
+        {.field = "written_kb_per_sample", .before = ", ", .after = " KB written", .decimals = 1},
+        {.field = "flushes_per_sample", .before = ", ", .after = " flushes", .decimals = 1},
         {.field = "memory_mb", .before = ": ", .after = " MB"},
         {.field = "cpu_ms_per_s", .before = ", ", .after = " ms of CPU time/s", .decimals = 1},
+        {.field = "wakeups_per_s", .before = ", ", .after = " wake-ups/s"},
         {.field = "start_ms", .before = ", started in ", .after = " ms"},
     };
     buf_puts(out, "  ");
@@ -276,11 +281,13 @@ struct markdown_metric {
     bool is_total;       /* The cell has the sum of all rounds. */
 };
 
-/* A table has a row for each measurement that has the field of its first size, and lacks the field `unless`. A metric
- * has a column for each side and a ratio, and a size has one column. Both lists end with an empty element. */
+/* A table has a row for each measurement that has the field `needs`, by default that of its first size, and lacks the
+ * field `unless`. A metric has a column for each side and a ratio, and a size has one column. Both lists end with an
+ * empty element. */
 static const struct markdown_table {
-    const char *title, *unless;
-    struct markdown_metric metrics[4], sizes[4];
+    const char *title, *needs, *unless;
+    bool shows_rate;
+    struct markdown_metric metrics[5], sizes[4];
 } markdown_tables[] = {
     {.title = "Workload in a steady state",
      .metrics = {{.field = "pods_per_s", .title = "pods/s", .is_rate = true},
@@ -300,14 +307,31 @@ static const struct markdown_table {
      .sizes = {{.field = "operations", .title = "Operations measured"},
                {.field = "seconds", .title = "Seconds"}}},
     {.title = "Operation at a fixed rate",
+     .unless = "sync_delay_ms",
+     .shows_rate = true,
      .metrics = {{.field = "latencies_ms", .title = "median ms", .percentile = 50},
                  {.field = "latencies_ms", .title = "90th percentile ms", .percentile = 90},
                  {.field = "latencies_ms", .title = "99th percentile ms", .percentile = 99}},
      .sizes = {{.field = "samples", .title = "Samples of all rounds", .is_total = true},
                {.field = "rate_seconds", .title = "Seconds"}}},
+    {.title = "Cost at a fixed rate",
+     .unless = "sync_delay_ms",
+     .shows_rate = true,
+     .metrics = {{.field = "cpu_us_per_sample", .title = "CPU µs each"},
+                 {.field = "written_kb_per_sample", .title = "KB written"},
+                 {.field = "device_kb_per_sample", .title = "KB to the device"}},
+     .sizes = {{.field = "samples", .title = "Operations measured"}}},
+    {.title = "Flushes and slow disks",
+     .needs = "sync_delay_ms",
+     .shows_rate = true,
+     .metrics = {{.field = "flushes_per_sample", .title = "flushes each"},
+                 {.field = "latencies_ms", .title = "median ms", .percentile = 50},
+                 {.field = "latencies_ms", .title = "90th percentile ms", .percentile = 90}},
+     .sizes = {{.field = "samples", .title = "Samples of all rounds", .is_total = true}}},
     {.title = "Idle cluster",
      .metrics = {{.field = "memory_mb", .title = "resident MB"},
                  {.field = "cpu_ms_per_s", .title = "CPU ms/s"},
+                 {.field = "wakeups_per_s", .title = "wake-ups/s"},
                  {.field = "start_ms", .title = "ms to start"}},
      .sizes = {{.field = "processes", .title = "Processes"},
                {.field = "seconds", .title = "Seconds"}}},
@@ -326,6 +350,16 @@ static struct summary side_summary(const struct suite *s, const struct suite_ent
     return total;
 }
 
+/* Returns the text of a cell without a value. A side that has failed has no measurement at all. */
+static const char *unknown_cell(const struct suite *s, const struct suite_entry *e, size_t side,
+                                uint32_t which, const struct markdown_metric *m)
+{
+    mem_auto struct mp *rounds = mem_alloc(s->rounds * sizeof *rounds);
+    size_t count = suite_measurements(e, side, which, rounds);
+    if (count && mp_get(rounds[0], m->field).type == MP_END) return " not measured";
+    return m->percentile ? " too few" : " -";
+}
+
 static void put_markdown_name(const struct markdown_table *table, const struct suite_entry *e,
                               struct mp measurement, struct buf *out)
 {
@@ -335,8 +369,10 @@ static void put_markdown_name(const struct markdown_table *table, const struct s
         buf_puts(out, ": ");
         put_markdown_text(mp_str(mp_get(measurement, "name")), out);
     }
-    if (table->metrics->percentile)
-        buf_printf(out, ", %lld/s", (long long)mp_i64(mp_get(measurement, "rate_per_s"), 0));
+    long long per_s = mp_i64(mp_get(measurement, "rate_per_s"), 0);
+    struct summary delay = summary_of(&measurement, 1, STR("sync_delay_ms"));
+    if (table->shows_rate && per_s) buf_printf(out, ", %lld/s", per_s);
+    if (delay.median > 0) buf_printf(out, ", %g ms syncs", delay.median);
     buf_puts(out, " |");
 }
 
@@ -346,8 +382,8 @@ static void put_markdown_cells(const struct suite *s, const struct markdown_tabl
     for (const struct markdown_metric *m = table->metrics; m->field; m++) {
         struct summary x[SUITE_SIDES_MAX] = {0};
         for (size_t i = 0; i < s->side_count; i++)
-            put_range_cell(x[i] = side_summary(s, e, i, which, m),
-                           m->percentile ? " too few" : " -", out);
+            put_range_cell(x[i] = side_summary(s, e, i, which, m), unknown_cell(s, e, i, which, m),
+                           out);
         double a = x[!m->is_rate].median, b = x[m->is_rate].median;
         if (a > 0 && b > 0)
             buf_printf(out, " %.*f× |", (a / b < 10) + (a / b < 1), a / b);
@@ -405,13 +441,14 @@ static void put_markdown_table(const struct suite *s, const struct markdown_tabl
                                struct buf *out)
 {
     mem_auto struct mp *rounds = mem_alloc(s->rounds * sizeof *rounds);
+    const char *needs = table->needs ? table->needs : table->sizes->field;
     size_t rows = 0;
     for (const struct suite_entry *e = s->entries; e < s->entries + s->count; e++) {
         for (uint32_t which = 0;; which++) {
             bool exists = suite_measurements(e, 0, which, rounds) ||
                           suite_measurements(e, TABLE_KUBERNETES_SIDE, which, rounds);
             if (!exists && (which || table != &markdown_tables[!s->options.steady_s])) break;
-            if (exists && mp_get(rounds[0], table->sizes->field).type == MP_END) continue;
+            if (exists && mp_get(rounds[0], needs).type == MP_END) continue;
             if (exists && table->unless && mp_get(rounds[0], table->unless).type != MP_END)
                 continue;
             if (!rows++) put_markdown_heading(s, table, out);

@@ -74,9 +74,11 @@ void table_caption(const struct suite *s, unsigned rounds, struct buf *out)
     buf_puts(out, bench_directory_is_in_memory()
                       ? " The data is in memory (tmpfs), so syncs cost nothing."
                       : " All sync their writes to disk.");
-    buf_puts(out,
-             " CPU time is the total of all server processes. "
-             "In workloads that need ready pods, the client acts as the kubelet on every side.");
+    buf_puts(
+        out,
+        " CPU time and wake-ups are totals of all server processes. Flushes and KB are those of "
+        "an average master, or of etcd, for each operation. "
+        "In workloads that need ready pods, the client acts as the kubelet on every side.");
     if (s->options.limit_s > 0)
         buf_printf(out,
                    " The first batch has as many pods as Kubernetes takes in %g s, on every side.",

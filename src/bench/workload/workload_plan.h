@@ -34,7 +34,8 @@ enum step_operation {
     OPERATION_UPDATE,
     OPERATION_LIST,
     OPERATION_ROLLOUT,
-    OPERATION_SCHEDULE
+    OPERATION_SCHEDULE,
+    OPERATION_SCALE
 };
 
 /* One step. docs/reference/workload-files.md says which fields each opcode has. */
@@ -54,7 +55,8 @@ struct plan_step {
     /* The fields of measureOperations. `samples` operations run at the rate `per_s`, and `count` at full speed. */
     enum step_operation operation;
     const char *operation_name, *field;
-    uint64_t clients, watchers, warm_up, samples;
+    uint64_t clients, watchers, warm_up, samples, sync_delay_ns;
+    bool counts_flushes;
     /* The node prepare strategies. A label without values gets a different value on each node. */
     const char *label_key;
     struct mp label_values, allocatable, csi_allocatable, migrated_plugins;
@@ -75,6 +77,7 @@ struct workload_plan {
     struct plan_step *steps;
     size_t step_count;
     struct plan_threshold threshold;
+    bool counts_flushes; /* All of its measurements count flushes. */
     /* A list of sentences, one for each setting of the workload that a client cannot apply to a cluster. */
     struct mp unapplied;
 };

@@ -5,6 +5,7 @@
 
 enum { PLAN_STEPS_MAX = 20000, CHURN_INTERVAL_MS = 500, STEP_DEVICES_MAX = 128 };
 enum { STEP_CLIENTS_MAX = 1000, STEP_WATCHERS_MAX = 10000, STEP_FIELD_MAX = 200 };
+enum { STEP_SYNC_DELAY_MAX_NS = 1000 * 1000 * 1000 };
 
 static const char *const opcode_names[] = {
     [STEP_CREATE_NODES] = "createNodes",
@@ -28,7 +29,7 @@ static const char *const opcode_names[] = {
 
 static const char *const operation_names[] = {
     [OPERATION_PATCH] = "patch",     [OPERATION_UPDATE] = "update",     [OPERATION_LIST] = "list",
-    [OPERATION_ROLLOUT] = "rollout", [OPERATION_SCHEDULE] = "schedule",
+    [OPERATION_ROLLOUT] = "rollout", [OPERATION_SCHEDULE] = "schedule", [OPERATION_SCALE] = "scale",
 };
 
 enum {
@@ -108,6 +109,8 @@ static const struct workload_field step_settings[] = {
     STEP_SETTING("watchers", COUNT, watchers, IN_OPERATIONS),
     STEP_SETTING("warmUp", COUNT, warm_up, IN_OPERATIONS),
     STEP_SETTING("ratePerSecond", COUNT, per_s, IN_OPERATIONS),
+    STEP_SETTING("countFlushes", FLAG, counts_flushes, IN_OPERATIONS),
+    STEP_SETTING("syncDelay", DURATION, sync_delay_ns, IN_OPERATIONS),
     STEP_SETTING("driverName", TEXT, name, IN_DRIVER),
     STEP_SETTING("nodes", TEXT, node_pattern, IN_DRIVER),
     STEP_SETTING("maxClaimsPerNode", COUNT, count, IN_DRIVER),
@@ -174,8 +177,12 @@ static void derive_operations(struct plan_step *s)
 
 static const char *operations_mistake(const struct plan_step *s)
 {
-    if (!s->operation) return "operation must be patch, update, list, rollout or schedule";
-    if (!s->count) return "count must be positive";
+    if (!s->operation) return "operation must be patch, update, list, rollout, schedule or scale";
+    if (!s->count && !s->samples)
+        return "count must be positive, unless there is a ratePerSecond and a duration";
+    if (s->counts_flushes && s->count) return "countFlushes needs count: 0";
+    if (s->sync_delay_ns && !s->counts_flushes) return "syncDelay needs countFlushes: true";
+    if (s->sync_delay_ns > STEP_SYNC_DELAY_MAX_NS) return "syncDelay can be at most 1s";
     if (!s->clients || s->clients > STEP_CLIENTS_MAX) return "clients must be from 1 to 1000";
     if (s->watchers > STEP_WATCHERS_MAX) return "watchers can be at most 10000";
     if (s->duration_ns && !s->per_s) return "a duration needs a ratePerSecond";
@@ -183,6 +190,10 @@ static const char *operations_mistake(const struct plan_step *s)
     if (str_of(s->field).n > STEP_FIELD_MAX) return "field can have at most 200 characters";
     if (s->operation == OPERATION_LIST)
         return s->field || s->watchers ? "a list has no field and no watchers" : NULL;
+    if (s->operation == OPERATION_SCALE)
+        return s->field || s->watchers || s->clients > 1 || s->count
+                   ? "scale needs count: 0, and has one client, no field and no watchers"
+                   : NULL;
     if (s->operation == OPERATION_ROLLOUT && !str_starts(str_of(s->field), "spec.template."))
         return "a rollout needs a field in spec.template";
     return s->field ? NULL : "it needs a field, such as metadata.annotations.changedAt";
@@ -248,7 +259,7 @@ struct step_list {
     size_t count, cap;
     bool measuring;
     size_t measurement; /* The index of the step that started the open measurement. */
-    size_t measurements;
+    size_t measurements, flush_counts;
 };
 
 static const char *numbered_name(struct arena *arena, const char *prefix, uint64_t number)
@@ -270,6 +281,11 @@ static int follow_measurement(struct step_list *list, const struct plan_step *s,
     if (list->measuring && s->stage == STAGE_SERVING)
         list->items[list->measurement].stage = STAGE_SERVING;
     list->measurements += stops || measures;
+    list->flush_counts += s->counts_flushes;
+    if (list->flush_counts && list->flush_counts < list->measurements)
+        return error_set(err, E_INVALID,
+                         "counting flushes slows the servers down for the whole workload; set "
+                         "countFlushes in all of its measurements, or use two workloads");
     return 0;
 }
 
@@ -320,6 +336,7 @@ int workload_steps_read(struct settings_reader *r, struct mp steps, const char *
         return error_set(err, E_INVALID,
                          "the workloadTemplate measures nothing; set collectMetrics: true in a "
                          "createPods step");
+    plan->counts_flushes = list.flush_counts > 0;
     plan->steps = list.items;
     plan->step_count = list.count;
     return 0;

@@ -120,6 +120,28 @@ static void a_workload_without_results_is_in_the_table_that_was_asked_for(void *
     }
 }
 
+static void a_figure_that_was_not_measured_is_not_shown_as_zero(void **state)
+{
+    (void)state;
+    const struct workload workload = {.name = "w"};
+    struct suite_entry entry = {.workload = &workload};
+    struct suite s = {.entries = &entry,
+                      .count = 1,
+                      .sides = {{.title = "A"}, {.title = "B"}},
+                      .side_count = 2,
+                      .rounds = 1};
+    buf_auto struct buf text = BUF_INIT;
+    for (int side = 0; side < 2; side++)
+        record_list_add(
+            &entry.rounds[side],
+            FIELD_ARRAY(NULL, RECORD(FIELD_DOUBLE("sync_delay_ms", 10), FIELD_UINT("samples", 5),
+                                     FIELD_MEASURED("flushes_per_sample", side ? NAN : 2.0))));
+    suite_put_markdown(&s, "A caption.", &text);
+    assert_non_null(strstr(text.data, "| w, 10 ms syncs | 2.0 | not measured | - |"));
+    assert_null(strstr(text.data, "at a fixed rate"));
+    for (int side = 0; side < 2; side++) record_list_free(&entry.rounds[side]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -127,6 +149,7 @@ int main(void)
         cmocka_unit_test(text_stays_text_and_the_data_can_be_read_back),
         cmocka_unit_test(a_table_pools_rounds_and_omits_percentiles_with_too_few_samples),
         cmocka_unit_test(a_workload_without_results_is_in_the_table_that_was_asked_for),
+        cmocka_unit_test(a_figure_that_was_not_measured_is_not_shown_as_zero),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -133,6 +133,8 @@ static void plans_fill_in_parameters_and_defaults(void **state)
     assert_contains(json_text(p.unapplied), "the threshold 8 for other");
 }
 
+#define COUNTED "countFlushes: true, count: 0, ratePerSecond: 1, duration: 1s"
+
 static void wrong_steps_are_named(void **state)
 {
     (void)state;
@@ -161,6 +163,11 @@ static void wrong_steps_are_named(void **state)
         {OPERATIONS("list, watchers: 2"), "no watchers"},
         {OPERATIONS("list, clients: 0"), "clients must be"},
         {OPERATIONS("list, count: 0"), "count must be"},
+        {OPERATIONS("list, countFlushes: true"), "needs count: 0"},
+        {OPERATIONS("list, syncDelay: 1ms"), "needs countFlushes"},
+        {OPERATIONS("scale"), "scale needs count: 0"},
+        {OPERATIONS("list, " COUNTED ", syncDelay: 2s"), "at most 1s"},
+        {OPERATIONS("list, " COUNTED) "," MEASURE, "use two workloads"},
         {OPERATIONS("list, duration: 1s"), "needs a ratePerSecond"},
         {OPERATIONS("list, duration: 1000h, ratePerSecond: 1000"), "is too large"},
     };
