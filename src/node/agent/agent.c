@@ -14,6 +14,7 @@
 #include "node/agent/agent_pod.h"
 #include "node/agent/agent_static.h"
 #include "node/api/node_api.h"
+#include "node/cri/cri_events.h"
 #include "node/csi/csi.h"
 #include "node/host/own_process.h"
 #include "node/host/paths.h"
@@ -234,6 +235,7 @@ static void agent_start(struct agent *a)
     uv_timer_start(&a->slow, agent_on_poll_timer, POLL_MS, POLL_MS);
     agent_shutdown_open(a);
     agent_network_start(a);
+    a->runtime_events = cri_events_start(runtime_cri(a->runtime), runtime_version(a->runtime));
     agent_load(a);
     agent_static_scan(a);
     agent_devices_listen(a);
@@ -335,6 +337,7 @@ static void agent_free(struct agent *a)
     map_free(&a->pods);
     agent_network_close(a);
     node_server_free(a->server);
+    agent_poll_close(a);
     runtime_close(a->runtime);
     node_api_free(a->api);
     masters_free(&a->masters);

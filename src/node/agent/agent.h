@@ -16,6 +16,7 @@
 #include "node/network/repair.h"
 #include "node/node.h"
 #include "node/pod/eviction.h"
+#include "node/pod/relist.h"
 #include "node/pod/shutdown_plan.h"
 #include "node/runtime/pod_stats.h"
 #include "node/runtime/runtime.h"
@@ -130,6 +131,9 @@ struct agent {
     /* Triggers the periodic work, such as polling the runtime. During shutdown, it limits the wait for jobs instead. */
     uv_timer_t slow;
     bool polling;        /* A job is polling the runtime. */
+    struct poll *listed; /* The last poll, or NULL if it has failed (agent_poll.c). */
+    struct cri_events *runtime_events;
+    struct relist relist;
     uint64_t checked_ms; /* The time of the last health check of the runtime. */
     char problem[512];   /* The reason why the runtime cannot run pods, or an empty string. */
     bool lacks_plugin;   /* `problem` is only that the network plugin is missing. */

@@ -3,8 +3,10 @@
 
 #include "node/agent/agent.h"
 
-/* Starts a job that detects exited containers and lost sandboxes, and checks the runtime's health (agent_poll.c). */
+/* Starts a job that detects exited containers and lost sandboxes, and checks the runtime's health, if either is due
+ * (agent_poll.c). */
 void agent_poll(struct agent *a);
+void agent_poll_close(struct agent *a);
 /* Starts a housekeeping job, unless one is already running (agent_housekeeping.c). */
 void agent_housekeeping(struct agent *a);
 /* Renews the certificate of the node's server, or reports in the Node's status that an operator must renew it

@@ -1,5 +1,5 @@
 /* Polls the container runtime to find out which containers have exited, which sandboxes have disappeared, and whether
- * the runtime can run pods. */
+ * the runtime can run pods. The polls are rare while the runtime's events show that nothing happens. */
 #include "node/agent/agent_periodic.h"
 
 #include "base/clock.h"
@@ -8,6 +8,7 @@
 #include "node/agent/agent_job.h"
 #include "node/agent/agent_network.h"
 #include "node/agent/agent_pod.h"
+#include "node/cri/cri_events.h"
 #include "node/runtime/runtime_features.h"
 
 #include <stdio.h>
@@ -19,6 +20,7 @@ struct poll {
     struct agent *agent;
     uint64_t began_ms;
     bool check;         /* This poll also checks the health of the runtime. */
+    bool is_routine;    /* Nothing has suggested that the lists have changed. */
     unsigned providers; /* The network providers when the poll began. */
     int rc;
     struct runtime_list list;
@@ -86,6 +88,33 @@ static void pod_compare(const struct poll *l, struct agent_pod *p)
     }
 }
 
+/* Returns whether the lists confirm all that the agent takes to be running. */
+static bool poll_confirms(const struct poll *l)
+{
+    const struct agent_pod *p;
+    for (size_t i = 0; (p = map_next(&l->agent->pods, &i));) {
+        if (p->worker.sandbox == SANDBOX_READY &&
+            (!has(&l->ready, p->brief.sandbox) || agent_network_ip_is_stale(p)))
+            return false;
+        for (unsigned k = 0; k < p->worker.count; k++) {
+            const struct worker_container *c = &p->worker.containers[k];
+            if (c->state == CONTAINER_RUNNING && !has(&l->running, c->id)) return false;
+        }
+    }
+    return true;
+}
+
+static void poll_free(struct poll *l)
+{
+    if (!l) return;
+    map_free(&l->running);
+    map_free(&l->ready);
+    runtime_list_free(&l->list);
+    buf_free(&l->problem);
+    buf_free(&l->advice);
+    mem_free(l);
+}
+
 static void poll_note_problem(struct agent *a, const struct poll *l)
 {
     const char *now = l->problem.len ? l->problem.data : "";
@@ -141,15 +170,13 @@ static void poll_done(uv_work_t *work, int status)
             a->counts.listed_s = clock_wall_s();
             a->counts.exited_containers = (unsigned)(l->list.container_count - l->running.count);
         }
+        if (l->rc == 0 && l->is_routine && !poll_confirms(l)) a->relist.has_missed = true;
         for (size_t i = 0; l->rc == 0 && (p = map_next(&a->pods, &i));) pod_compare(l, p);
         agent_resize_retry(a);
     }
-    map_free(&l->running);
-    map_free(&l->ready);
-    runtime_list_free(&l->list);
-    buf_free(&l->problem);
-    buf_free(&l->advice);
-    mem_free(l);
+    poll_free(a->listed);
+    a->listed = l->rc == 0 ? l : NULL;
+    if (!a->listed) poll_free(l);
 }
 
 void agent_poll(struct agent *a)
@@ -157,7 +184,14 @@ void agent_poll(struct agent *a)
     uint64_t now_ms = agent_now_ms(a);
     bool check = !a->checked_ms || now_ms - a->checked_ms >= CHECK_MS;
     if (a->polling || a->stopping || (!check && a->pods.count == 0)) return;
+    bool is_routine = relist_is_quiet(&a->relist, cri_events_state(a->runtime_events), now_ms) &&
+                      a->listed && poll_confirms(a->listed);
+    if (is_routine && !check) {
+        agent_resize_retry(a);
+        return;
+    }
     struct poll *l = mem_new(struct poll);
+    l->is_routine = is_routine;
     l->work.data = l;
     l->agent = a;
     l->began_ms = now_ms;
@@ -167,4 +201,10 @@ void agent_poll(struct agent *a)
     a->polling = true;
     a->jobs++;
     uv_queue_work(&a->loop, &l->work, poll_run, poll_done);
+}
+
+void agent_poll_close(struct agent *a)
+{
+    cri_events_stop(a->runtime_events);
+    poll_free(a->listed);
 }

@@ -1,10 +1,12 @@
 /* The node's own containerd with real pods and images. Skipped where it cannot run. */
 #include "node/cri/containerd.h"
 #include "node/cri/containerd_internal.h"
+#include "node/cri/cri_events.h"
 #include "node/probes/probe_run.h"
 #include "node/runtime/images_internal.h"
 
 #include "base/mem.h"
+#include "deadline.h"
 #include "node/host/exec.h"
 #include "node/host/paths.h"
 #include "proto/codec/base64.h"
@@ -379,6 +381,29 @@ static void a_newly_installed_nvidia_runtime_becomes_a_handler(void **state)
     assert_int_equal(shell("grep -qF .runtimes.nvidia] %s/containerd/config.toml", node_dir), 0);
 }
 
+static struct cri_events *events_start(void)
+{
+    Cri__VersionRequest request = CRI__VERSION_REQUEST__INIT;
+    Cri__VersionResponse *answer = NULL;
+    assert_int_equal(cri_call(cri, CRI_VERSION, &request, NULL, &answer, NULL), 0);
+    mem_auto char *version = mem_printf("%s://%s", answer->runtime_name, answer->runtime_version);
+    cri_answer_free(answer);
+    return cri_events_start(cri, version);
+}
+
+/* So far, the only news is the connection, because the commands of probes are no events. */
+static void assert_exit_is_announced(struct cri_events *events, char *id)
+{
+    Cri__StopContainerRequest stop = CRI__STOP_CONTAINER_REQUEST__INIT;
+    stop.container_id = id;
+    assert_int_equal(cri_events_state(events).news, 1);
+    assert_int_equal(cri_call(cri, CRI_STOP_CONTAINER, &stop, NULL, NULL, NULL), 0);
+    for (struct deadline d = deadline_new(); cri_events_state(events).news == 1; usleep(1000))
+        assert_false(deadline_has_passed(d));
+    assert_true(cri_events_state(events).is_open);
+    cri_events_stop(events);
+}
+
 static void pods_outlive_containerd_until_it_is_stopped(void **state)
 {
     (void)state;
@@ -396,12 +421,14 @@ static void pods_outlive_containerd_until_it_is_stopped(void **state)
     containerd_close(&c);
     ensure();
     assert_pulls_use_new_proxy();
+    struct cri_events *events = events_start();
     assert_exec(id, "echo hi; exit 3", PROBE_BAD, "hi\n");
     assert_exec(id, "echo there >&2", PROBE_GOOD, "there\n");
     assert_exec(id, "sleep 20", PROBE_BAD, "command timed out after 1s");
     assert_exec(
         "nosuch", "", PROBE_ERROR,
         "failed to exec in container: failed to find container \"nosuch\" in store: not found");
+    assert_exit_is_announced(events, id);
     assert_leftovers(run, true);
     struct error err = {0};
     if (containerd_stop(node_dir, &err) < 0) fail_msg("%s", err.text);
