@@ -22,19 +22,26 @@ static bool socket_receive(int fd, struct grpc_session *s)
     return true;
 }
 
+/* Collects small frames, because each write wakes the server. */
+static void output_collect(struct grpc_session *s, struct buf *out)
+{
+    for (struct str frame; out->len < CHUNK && (frame = grpc_session_output(s)).n;)
+        buf_append(out, frame.p, frame.n);
+}
+
 /* Runs the I/O of a call. Returns 0 when the session is done or the server has disconnected. */
 static int grpc_exchange(int fd, struct grpc_session *s, const struct patience *p,
                          struct error *err)
 {
-    struct str out = {0};
+    buf_auto struct buf out = BUF_INIT;
     while (!grpc_session_is_done(s)) {
-        if (!out.n) out = grpc_session_output(s);
+        output_collect(s, &out);
         short ready = 0;
-        int rc = dial_wait(p, fd, (short)(POLLIN | (out.n ? POLLOUT : 0)), -1, &ready, err);
+        int rc = dial_wait(p, fd, (short)(POLLIN | (out.len ? POLLOUT : 0)), -1, &ready, err);
         if (rc < 0) return rc;
-        if (out.n && (ready & POLLOUT)) {
-            ssize_t n = send(fd, out.p, out.n, MSG_NOSIGNAL);
-            if (n > 0) out.p += n, out.n -= (size_t)n;
+        if (out.len && (ready & POLLOUT)) {
+            ssize_t n = send(fd, out.data, out.len, MSG_NOSIGNAL);
+            if (n > 0) buf_consume(&out, (size_t)n);
         }
         /* A response may still be readable even though the server has already closed the connection. */
         if ((ready & (POLLIN | POLLHUP | POLLERR)) && !socket_receive(fd, s)) return 0;
