@@ -52,7 +52,7 @@ struct reporter {
     istr node;
     struct node_api *api;
     struct map reports[REPORT_SOURCES]; /* For each source, maps a key to its struct report. */
-    uv_timer_t timer;
+    uv_timer_t timer;                   /* It runs only while there are reports. */
     unsigned refs; /* One reference for the timer, and one for work in progress. */
     pthread_mutex_t lock;
     /* Each source's text for the Node condition, guarded by `lock`. */
@@ -155,8 +155,13 @@ static void events_collect(struct reporter *r, enum report_source source)
 static void on_timer(uv_timer_t *timer)
 {
     struct reporter *r = container_of(timer, struct reporter, timer);
+    size_t reports = 0;
     if (r->working) return;
-    for (enum report_source s = 0; s < REPORT_SOURCES; s++) events_collect(r, s);
+    for (enum report_source s = 0; s < REPORT_SOURCES; s++) {
+        events_collect(r, s);
+        reports += r->reports[s].count;
+    }
+    if (!reports) uv_timer_stop(timer);
     if (!r->event_count) return;
     r->working = true;
     r->refs++;
@@ -238,6 +243,8 @@ void reporter_set(struct reporter *r, enum report_source source, const struct no
         if (!report->current) report_free(map_del(reports, &report->key, sizeof report->key));
     for (size_t i = 0; (subject = map_next(&seen, &i));) mem_free(subject);
     map_free(&seen);
+    if (r->api && reports->count && !uv_is_active((uv_handle_t *)&r->timer))
+        uv_timer_start(&r->timer, on_timer, ROUND_MS, ROUND_MS);
     pthread_mutex_lock(&r->lock);
     buf_free(&r->summaries[source]);
     r->summaries[source] = summary;
@@ -265,7 +272,6 @@ struct reporter *reporter_open(uv_loop_t *loop, istr node, struct node_api *api)
     r->refs = 1;
     pthread_mutex_init(&r->lock, NULL);
     uv_timer_init(loop, &r->timer);
-    if (api) uv_timer_start(&r->timer, on_timer, ROUND_MS, ROUND_MS);
     return r;
 }
 
