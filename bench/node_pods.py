@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Fills one node with real pods: time until all are ready and until all are gone, memory and CPU.
 
-bench/node_pods.py [--logship PROGRAM] [--pods N]: needs root, as nodes with containers do.
+bench/node_pods.py [--logship PROGRAM] [--pods N] [--idle SECONDS]: needs root, as nodes with containers do.
 """
 
 import argparse
+import ctypes
 import json
 import pathlib
 import shutil
@@ -52,8 +53,20 @@ def memory_mib(process: pathlib.Path) -> float:
 
 
 def cpu_seconds(process: pathlib.Path) -> float:
-    fields = (process / "stat").read_text().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / 100
+    """Unlike /proc/PID/stat, the process's clock is not rounded to hundredths of a second."""
+    clock = ctypes.c_int()
+    if ctypes.CDLL(None).clock_getcpuclockid(int(process.name), ctypes.byref(clock)):
+        raise ProcessLookupError(process)
+    return time.clock_gettime(clock.value)
+
+
+def measure_idle(folder: pathlib.Path, seconds: int) -> None:
+    time.sleep(65)  # For a minute after a container has started, the agent measures disks more often.
+    parts = processes(folder)
+    before = {part: sum(map(cpu_seconds, members)) for part, members in parts.items()}
+    time.sleep(seconds)
+    for part, members in parts.items():
+        print(f"{part}, idle: {(sum(map(cpu_seconds, members)) - before[part]) * 1000 / seconds:.2f} ms of CPU/s")
 
 
 def wait_for(kubectl: list[object], pods: int, ready: bool) -> None:
@@ -66,7 +79,7 @@ def wait_for(kubectl: list[object], pods: int, ready: bool) -> None:
         time.sleep(0.5)
 
 
-def measure(logship: pathlib.Path, folder: pathlib.Path, pods: int) -> None:
+def measure(logship: pathlib.Path, folder: pathlib.Path, pods: int, idle_seconds: int) -> None:
     kubectl: list[object] = ["kubectl", "--kubeconfig", folder / "kubeconfig"]
     options = ["--masters", 1, "--nodes", 1, "--runtime", "oci", "--api-port", 7900, "--detach"]
     run(logship, "up", "--dir", folder, *options)
@@ -80,6 +93,8 @@ def measure(logship: pathlib.Path, folder: pathlib.Path, pods: int) -> None:
     for part, members in processes(folder).items():
         used = sum(map(memory_mib, members))
         print(f"{part}: {len(members)} processes, {used:.0f} MiB, {sum(map(cpu_seconds, members)):.1f} s of CPU")
+    if idle_seconds:
+        measure_idle(folder, idle_seconds)
     began = time.monotonic()
     run(*kubectl, "delete", "deployment", "full")
     wait_for(kubectl, 0, ready=False)
@@ -90,10 +105,11 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--logship", type=pathlib.Path, default=TOP / "build/logship")
     parser.add_argument("--pods", type=int, default=110)
+    parser.add_argument("--idle", type=int, default=0, metavar="SECONDS", help="also measure the idle node")
     options = parser.parse_args()
     folder = pathlib.Path(tempfile.mkdtemp(prefix="logship-bench-"))
     try:
-        measure(options.logship, folder, options.pods)
+        measure(options.logship, folder, options.pods, options.idle)
     finally:
         subprocess.run([options.logship, "down", "--dir", folder], check=False, capture_output=True)
         shutil.rmtree(folder, ignore_errors=True)
