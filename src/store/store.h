@@ -31,6 +31,7 @@
  *   clock-steps      The entries whose timestamp is earlier than the previous entry's because a wrong clock was
  *                    corrected. Searches by time need them.
  *   ages             How long this master has run, and how its clock has jumped (state/ages.h).
+ *   scrub            The position of the scrub in a large directory (master/core/scrub_job.c). It can be deleted.
  *   past-index/      The index of the log (history/index/past_index.h), which can be deleted at any time.
  *   ballast          Reserved space that is freed when the disk is full, so that writes in progress still fit.
  *                    It is reserved again when there is enough space.

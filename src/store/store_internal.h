@@ -79,6 +79,7 @@ struct wal {
     int fd;                /* It is -1 if there is no file. */
     bool is_retired;  /* The file takes no more entries, because a start might not find them. */
     bool must_settle; /* After a failure, the next append begins with log_settle. */
+    bool has_warned;  /* The last attempt to create the file has failed. */
     uint32_t generation;
     unsigned blocks, next_block;
     unsigned used_blocks; /* The blocks from this one on hold no records of any generation. */
@@ -152,8 +153,6 @@ struct store {
     /* Whether last_time_ms is valid. Only the writer uses this flag and last_time_ms. */
     bool last_time_known;
     int64_t last_time_ms; /* The timestamp of the last command entry (log/clock_steps.c). */
-    /* Counts appends, to check for dead LMDB readers periodically. Only the writer uses it. */
-    unsigned appends;
     struct histogram commit_times, append_times;
     _Atomic uint32_t sync_ms[SYNC_SAMPLES]; /* A ring of the last measurements (sync_times.h). */
     _Atomic uint64_t sync_count;

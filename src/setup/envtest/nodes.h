@@ -15,8 +15,8 @@ struct envtest_nodes {
     const char *address, *token_file;
 };
 
-/* Binds a port on loopback for good, so that the system gives it to nobody else. The socket does not listen, so the
- * master can. If *port is 0, the system chooses one. */
+/* Binds a port on loopback until the process exits, so that the system gives it to nobody else. The socket does not
+ * listen, so the master can. If *port is 0, the system chooses one. */
 int envtest_reserve_port(unsigned *port, struct error *err);
 /* Sets `address` to a reserved port, and `token_file` to a new file in `dir`. */
 MUST_CHECK int envtest_nodes_prepare(struct envtest_nodes *nodes, const char *dir,

@@ -59,7 +59,7 @@ static int find_end(struct store *s, bool is_suspect, uint64_t *last, struct err
     if (rc) return rc;
     uint64_t end = r.last,
              expected = s->committed > s->expected_last ? s->committed : s->expected_last;
-    /* The write-ahead log may be older than a deleted segment, so it does not count here. */
+    /* Entries in an outdated write-ahead log must not hide that a newer segment was deleted. */
     const uint64_t segment_last = r.segment_last;
     reader_end(&r);
     if (s->noted_newest > segment_last && s->noted_newest > newest->first)

@@ -206,13 +206,6 @@ static int append_put(MDB_txn *txn, const struct record *records, size_t n, stru
     return 0;
 }
 
-/* A reader process that was killed would prevent LMDB from reusing the pages of its transaction. */
-static void append_clear_dead_readers(struct store *s, struct segment *seg)
-{
-    int dead;
-    if (++s->appends % 4096 == 0) mdb_reader_check(seg->env, &dead);
-}
-
 /* Commits the entries of the write-ahead log, followed by the records, to the segment. */
 static int append_commit(struct store *s, struct segment *seg, const struct record *records,
                          size_t n, size_t bytes, struct error *err)
@@ -244,7 +237,8 @@ static int append_commit(struct store *s, struct segment *seg, const struct reco
     s->segment_end = last;
     store_set_bounds(s, &last);
     wal_restart(s);
-    append_clear_dead_readers(s, seg);
+    /* A reader process that was killed would prevent LMDB from reusing the pages of its transaction. */
+    mdb_reader_check(seg->env, NULL);
     return 0;
 }
 

@@ -13,8 +13,8 @@
 
 struct salvage;
 
-/* Searches the bytes of the file, which it takes over, for the entries from `first` to `last`. For the newest segment,
- * `wal` has the records of the write-ahead log. It does no I/O. */
+/* Searches a segment's bytes for the entries from `first` to `last`, and takes ownership of `file`. For the newest
+ * segment, it also searches `wal`, the records of the write-ahead log. It does no I/O. */
 struct salvage *salvage_search(struct buf *file, struct str wal, uint64_t first, uint64_t last);
 /* Reads up to `limit` bytes of the file. Pages that cannot be read count as zeros, unless all are unreadable. */
 MUST_CHECK int salvage_read_file(int fd, const char *name, size_t limit, struct buf *out,

@@ -88,8 +88,8 @@ void wal_restart(struct store *s)
     wal_drop_cache(w);
 }
 
-/* After a failure, sectors of the frame may be on the disk, so its generation gets no other frame. A
- * complete one could contradict the entries that are appended instead, so it is overwritten first. */
+/* A failed write may leave the frame on the disk, where it could contradict the entries that are appended instead. The
+ * file then counts as full, and the next append begins by overwriting it. */
 static int wal_write(struct store *s, struct wal_frame frame, struct str records, struct error *err)
 {
     struct wal *w = &s->wal;
@@ -206,10 +206,13 @@ static bool wal_replace(struct store *s)
     struct wal *w = &s->wal;
     struct error err = {0};
     if (!w->is_wanted || wal_has_pending(s) || (w->retry_in && --w->retry_in)) return false;
-    if (!wal_remove(s, &err) && !wal_create(s, &err)) return true;
-    w->retry_in = RETRY_COMMITS;
-    trace_debug("store", "commits need two syncs without a write-ahead log: %s", err.text);
-    return false;
+    const bool has_failed = wal_remove(s, &err) || wal_create(s, &err);
+    if (has_failed && !w->has_warned)
+        trace_warn("store", "commits need two syncs until the file 'wal' can be created: %s",
+                   err.text);
+    w->has_warned = has_failed;
+    w->retry_in = has_failed ? RETRY_COMMITS : 0;
+    return !has_failed;
 }
 
 static size_t records_size(const struct record *records, size_t n)

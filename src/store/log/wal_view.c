@@ -108,8 +108,8 @@ static bool view_lacks_entries(const struct wal_view *v)
     return v && (v->contents.end_is_lost || v->remains.len);
 }
 
-/* Returns E_NOTFOUND if there is no file. Blocks that cannot be read may be intact, so if they are needed, only a
- * restore goes on without them. */
+/* Returns E_NOTFOUND if there is no file. A read error may be temporary, so it is not taken for damage: if entries may
+ * be in the unread blocks, the result is E_IO, except for a restore, which uses whatever it can read. */
 static int view_read(const struct store *s, struct wal_view **out, struct error *err)
 {
     buf_auto struct buf file = BUF_INIT;
