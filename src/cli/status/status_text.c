@@ -309,8 +309,8 @@ static void put_elections(struct str elections, struct buf *out)
 static void put_unfinished_scrub(struct mp status, struct buf *out)
 {
     if (mp_i64(mp_path(status, "scrub.rounds"), 1)) return;
-    buf_puts(out, "The master that was asked has not checked all of its old data for damage since "
-                  "it started.\n");
+    buf_puts(out, "The master that was asked has not finished a round of its check for damage "
+                  "since it started.\n");
 }
 
 void status_put_screen(struct mp status, bool is_detour, const struct time_zone *zone, bool colours,

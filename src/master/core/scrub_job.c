@@ -62,24 +62,34 @@ static void scrub_job_load(struct scrub_job *job)
     const int rc = store_struct_get(s, SCRUB_FILE, &job->progress, sizeof job->progress, NULL);
     job->keeps_file = rc != E_NOTFOUND;
     job->round_ms = job->step_ms - job->progress.elapsed_ms;
-    scrub_resume(job->scrub, &job->progress.position);
+    job->saved = job->progress.position;
+    scrub_resume(job->scrub, &job->saved);
+}
+
+static bool store_has_damage(struct store *s)
+{
+    size_t count;
+    mem_free(store_list_damage(s, &count));
+    return count;
 }
 
 /* A directory that the budget covers within the pause between two rounds needs no file, and is checked whole at each
- * start. The stored position does not pass an unreadable file, so that the next start reports it too. A failed write
- * only makes that start repeat some work, and the checks of the disk report its cause. */
+ * start. So is one with damage or an unreadable file, because a restart forgets the notes. A failed write only makes
+ * that start repeat some work, and the checks of the disk report its cause. */
 static void scrub_job_save(struct scrub_job *job)
 {
-    struct scrub_progress *p = &job->progress;
-    p->position = *scrub_position(job->scrub);
-    job->keeps_file |= p->bytes / SCRUB_BUDGET_BYTES_MS > job->round_pause_ms;
-    if (!job->keeps_file || (job->bytes && job->step_ms < job->save_ms) ||
-        scrub_report(job->scrub)->last.unread.code ||
-        memcmp(&job->saved, &p->position, sizeof job->saved) == 0)
+    struct store *s = job->core->store;
+    struct scrub_progress p = job->progress;
+    p.position = *scrub_position(job->scrub);
+    job->keeps_file |= p.bytes / SCRUB_BUDGET_BYTES_MS > job->round_pause_ms;
+    if (!job->keeps_file) return;
+    if (store_has_damage(s) || scrub_report(job->scrub)->last.unread.code)
+        p = (struct scrub_progress){0};
+    else if (job->bytes && job->step_ms < job->save_ms)
         return;
+    if (memcmp(&job->saved, &p.position, sizeof job->saved) == 0) return;
     job->save_ms = job->step_ms + SCRUB_LOOK_MS;
-    if (!store_struct_set(job->core->store, SCRUB_FILE, p, sizeof *p, NULL))
-        job->saved = p->position;
+    if (!store_struct_set(s, SCRUB_FILE, &p, sizeof p, NULL)) job->saved = p.position;
 }
 
 static void scrub_job_count_step(struct scrub_job *job)

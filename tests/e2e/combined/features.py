@@ -88,6 +88,9 @@ class Sites(Feature):
 
 
 class Settings(Feature):
+    def settings(self) -> Document:
+        return {"background-check-hours": 24}
+
     def check(self) -> None:
         i = self.installation
 

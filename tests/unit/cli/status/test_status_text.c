@@ -120,7 +120,7 @@ static void what_was_not_checked_is_named(void **state)
     put("{'nodes':{},'concerns':[],'scrub':{'rounds':0},'sites':{'follows':true}}", &out, &good);
     assert_true(good); /* A rolling upgrade must be able to continue. */
     assert_non_null(strstr(out.data, "Not checked: the problems of the leading site"));
-    assert_non_null(strstr(out.data, "has not checked all"));
+    assert_non_null(strstr(out.data, "has not finished a round"));
     buf_clear(&out);
     put("{'nodes':{},'concerns':null}", &out, &good);
     assert_non_null(strstr(out.data, "1 problem:\n- the response has no list of problems"));

@@ -187,6 +187,24 @@ static void a_new_file_is_checked_once_while_the_round_rests(void **state)
     stop();
 }
 
+static void a_restart_finds_unrepaired_damage_again(void **state)
+{
+    struct scratch *t = *state;
+    mem_auto char *first = mem_printf("%s/log/%020d.mdb", t->dir, 1);
+    make_log(t, ENTRIES);
+    start(t, 1000ull * MINUTE_MS);
+    finish_round();
+    for (uint64_t page = 2; page < scratch_size(first) / 4096; page++)
+        scratch_flip(first, page * 4096 + 10, 0x40);
+    for (unsigned starts = 0; starts < 4; starts++) {
+        store_clear_damage(t->store, DAMAGE_SEGMENT, 1);
+        start(t, 1000ull * MINUTE_MS);
+        run(3000);
+        assert_int_equal(count_notes(t), 1);
+    }
+    stop();
+}
+
 static void an_unreadable_file_ends_the_rests(void **state)
 {
     struct scratch *t = *state;
@@ -210,6 +228,7 @@ int main(void)
         story(frequent_restarts_do_not_postpone_a_round),
         story(a_damaged_or_missing_position_starts_a_first_round),
         story(a_new_file_is_checked_once_while_the_round_rests),
+        story(a_restart_finds_unrepaired_damage_again),
         story(an_unreadable_file_ends_the_rests),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
