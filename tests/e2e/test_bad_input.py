@@ -240,6 +240,16 @@ class Disk(ClusterTest):
         self.assertIn(f"{self.cluster.dir}/m2", done.stdout + done.stderr)
         self.assertIn("use", done.stderr)
 
+    def test_several_api_threads_do_not_share_the_port_of_another_master(self):
+        args = pathlib.Path(f"/proc/{self.cluster.pids()['m3']}/cmdline").read_bytes().decode().split("\0")[1:-1]
+        port = self.cluster.connect(3).port
+        self.cluster.kill(["m3"])
+        self.addCleanup(self.cluster.up)
+        with socket.create_server(("127.0.0.1", port), reuse_port=True):
+            done = subprocess.run([LOGSHIP, *args, "--edges", "2"], capture_output=True, text=True, timeout=20)
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn(f"{port}: address already in use", done.stderr)
+
     def test_flipped_bit_is_found_by_verify_and_log(self):
         for k in range(50):
             self.cluster.call("POST", CONFIG_MAPS, config_map(f"bits-{k}", text=f"needle{k}." * 40))

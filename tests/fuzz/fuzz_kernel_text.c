@@ -1,6 +1,7 @@
 /* Input: a file of statistics from a cgroup or /proc. A pod chooses the names of its interfaces, and none that is
  * reported can make a page invalid. */
 #include "base/mem.h"
+#include "master/process/usable_cores.h"
 #include "node/stats/kernel_text.h"
 
 #include <assert.h>
@@ -23,5 +24,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     kernel_cgroup_io(text, IO_FORMAT_V2, &io);
     kernel_cgroup_io(text, IO_FORMAT_V1_BYTES, &io);
     mem_free(io.items);
+    const unsigned cores = usable_cores_of_quota(64, text);
+    assert(cores >= 1 && cores <= 64);
+    mem_auto char *membership = mem_printf("%.*s", STR_ARGS(text));
+    assert(usable_cores_within(64, membership, "/dev/null/none") == 64);
     return 0;
 }

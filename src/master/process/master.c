@@ -23,6 +23,7 @@
 #include "master/nodes/node_tokens.h"
 #include "master/process/review_thread.h"
 #include "master/process/usable_cores.h"
+#include "net/conn/conn.h"
 #include "net/tls/csr.h"
 #include "net/tls/node_client.h"
 #include "net/tls/tls.h"
@@ -374,6 +375,16 @@ static int loop_open_core(struct master *m, struct error *err)
     return rc;
 }
 
+/* Several edges share their ports, which they could also do with another master that has the same addresses. */
+static int loop_check_port_is_free(struct master *m, const char *address, struct error *err)
+{
+    struct conn_listener *l;
+    int rc =
+        conn_listen(&l, &(struct conn_listener_options){.loop = m->loop, .address = address}, err);
+    if (!rc) conn_listener_close(l, NULL, NULL);
+    return rc;
+}
+
 static int loop_open_edges(struct master *m, struct error *err)
 {
     const struct core_options *core = &m->options.core;
@@ -381,6 +392,10 @@ static int loop_open_edges(struct master *m, struct error *err)
     const bool is_small = core->is_recording || core->leader_actors == LEADER_ACTORS_API_SERVER;
     m->edge_count = m->options.edges;
     if (!m->edge_count) m->edge_count = is_small ? 1 : usable_cores_edges(usable_cores());
+    int rc = m->edge_count > 1 ? loop_check_port_is_free(m, m->options.api.address, err) : 0;
+    if (!rc && m->edge_count > 1 && !core->is_recording)
+        rc = loop_check_port_is_free(m, m->options.node_address, err);
+    if (rc) return rc;
     m->edges = mem_zalloc(m->edge_count * sizeof(struct edge *));
     mem_auto char *index = mem_printf("%s/past-index", m->options.dir);
     m->past = past_thread_start(m->store, index);

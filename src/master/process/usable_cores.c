@@ -5,8 +5,9 @@
 
 #include <uv.h>
 
-/* Every edge gets every change, so beyond some number more of them only add work. */
-enum { CORES_PER_EDGE = 4, DEFAULT_EDGES_MAX = 16, CGROUP_FILE_MAX = 64 * 1024 };
+/* Four edges keep the core thread busy. More would only multiply the limits that each edge has, such as those on
+ * concurrent and incomplete requests. */
+enum { CORES_PER_EDGE = 4, DEFAULT_EDGES_MAX = 4, CGROUP_FILE_MAX = 64 * 1024 };
 
 static void cgroup_append_file(const char *root, struct str path, const char *name, struct buf *out)
 {
@@ -16,20 +17,24 @@ static void cgroup_append_file(const char *root, struct str path, const char *na
         out->data[out->len - 1] = ' ';
 }
 
-/* Version 2 has the quota and its period in one file, and version 1 in two. No quota is "max" or -1. */
-static unsigned cgroup_limit_cores(unsigned cores, const char *root, struct str path, bool is_v2)
+unsigned usable_cores_of_quota(unsigned cores, struct str text)
 {
-    buf_auto struct buf text = BUF_INIT;
     struct str word;
     uint64_t quota, period;
-    cgroup_append_file(root, path, is_v2 ? "cpu.max" : "cpu.cfs_quota_us", &text);
-    if (!is_v2) cgroup_append_file(root, path, "cpu.cfs_period_us", &text);
-    struct str rest = buf_str(&text);
-    if (!str_split(&rest, ' ', &word) || !str_to_u64(word, &quota) ||
-        !str_split(&rest, ' ', &word) || !str_to_u64(word, &period) || !period)
+    if (!str_split(&text, ' ', &word) || !str_to_u64(word, &quota) ||
+        !str_split(&text, ' ', &word) || !str_to_u64(word, &period) || !period)
         return cores;
     const uint64_t allowed = quota > period ? quota / period : 1;
     return allowed < cores ? (unsigned)allowed : cores;
+}
+
+/* Version 2 has the quota and its period in one file, and version 1 in two. */
+static unsigned cgroup_limit_cores(unsigned cores, const char *root, struct str path, bool is_v2)
+{
+    buf_auto struct buf text = BUF_INIT;
+    cgroup_append_file(root, path, is_v2 ? "cpu.max" : "cpu.cfs_quota_us", &text);
+    if (!is_v2) cgroup_append_file(root, path, "cpu.cfs_period_us", &text);
+    return usable_cores_of_quota(cores, buf_str(&text));
 }
 
 static bool cgroup_controls_cpu(struct str controllers)

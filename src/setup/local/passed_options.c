@@ -36,7 +36,7 @@ static const struct passed_option {
             "write a snapshot of the state to keyframes/ every N log entries")},
     {TUNING("edges", "N",
             "number of threads per master that serve clients and nodes (default: one for every "
-            "four usable cores, from 1 to 16)")},
+            "four usable cores, from 1 to 4)")},
     {.name = "authorization",
      .meanings = {"MODE  rbac (the default): role-based access control; open: allow every API "
                   "client to do everything. Saved for later starts"},

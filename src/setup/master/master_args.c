@@ -119,7 +119,7 @@ static const struct option_row rows[] = {
     {.name = "edges",
      OPTION_IN(o.edges),
      .help = "N  number of threads that serve clients and nodes (default: one for every four "
-             "usable cores, from 1 to 16)"},
+             "usable cores, from 1 to 4)"},
     {.name = "keyframe-entries",
      OPTION_IN(o.core.keyframe_entries),
      .help = "N  write a snapshot of the state to keyframes/ every N log entries"},

@@ -42,7 +42,7 @@ static void what_cannot_be_read_is_no_limit(void **state)
 static void four_cores_get_one_edge(void **state)
 {
     (void)state;
-    const unsigned rows[][2] = {{1, 1}, {7, 1}, {8, 2}, {16, 4}, {64, 16}, {512, 16}};
+    const unsigned rows[][2] = {{1, 1}, {7, 1}, {8, 2}, {16, 4}, {64, 4}, {512, 4}};
     for (size_t i = 0; i < COUNT_OF(rows); i++)
         assert_int_equal(usable_cores_edges(rows[i][0]), rows[i][1]);
 }
