@@ -21,7 +21,7 @@
  * delay costs more than sharing a log entry saves. */
 enum { HOLD_CLIENTS = 8 };
 /* A master whose quiet ticks would be further apart is never quiet. The controllers' timers are only as exact as the
- * ticks, and that for nodes takes half a second without a turn for a standstill. */
+ * ticks, and the node controller treats 500 ms without a turn as a pause of the process. */
 enum { QUIET_TICK_MAX_MS = 300 };
 
 /* --- State machine callbacks, called by the quorum --- */
@@ -226,10 +226,12 @@ bool core_jobs_are_due(struct core *core)
            now_ms >= members_status_due_ms(&core->members);
 }
 
-/* Sites measure their lag by the heartbeats, and a problem that has an effect should end as soon as it can. */
+/* Sites measure their lag by the heartbeats, and a problem that has an effect should end as soon as it can. While
+ * settings differ, another master may have a shorter election timeout. */
 static bool core_needs_every_tick(struct core *core)
 {
     return core->rewrites_files || core->keyframe_running || sites_view(core->sites)->origin ||
+           core->health_problems.of[HEALTH_SETTINGS].effects ||
            health_effects(&core->health_problems) & ~(unsigned)HEALTH_NOTICE;
 }
 
