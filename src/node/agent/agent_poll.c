@@ -88,17 +88,19 @@ static void pod_compare(const struct poll *l, struct agent_pod *p)
     }
 }
 
-/* Returns whether the lists confirm all that the agent takes to be running. */
-static bool poll_confirms(const struct poll *l)
+/* Returns whether the lists confirm all that the agent has taken to be running since before `until_ms`. */
+static bool poll_confirms(const struct poll *l, uint64_t until_ms)
 {
     const struct agent_pod *p;
     for (size_t i = 0; (p = map_next(&l->agent->pods, &i));) {
-        if (p->worker.sandbox == SANDBOX_READY &&
+        if (p->worker.sandbox == SANDBOX_READY && p->since_ms < until_ms &&
             (!has(&l->ready, p->brief.sandbox) || agent_network_ip_is_stale(p)))
             return false;
         for (unsigned k = 0; k < p->worker.count; k++) {
             const struct worker_container *c = &p->worker.containers[k];
-            if (c->state == CONTAINER_RUNNING && !has(&l->running, c->id)) return false;
+            if (c->state == CONTAINER_RUNNING && p->containers[k].since_ms < until_ms &&
+                !has(&l->running, c->id))
+                return false;
         }
     }
     return true;
@@ -170,7 +172,8 @@ static void poll_done(uv_work_t *work, int status)
             a->counts.listed_s = clock_wall_s();
             a->counts.exited_containers = (unsigned)(l->list.container_count - l->running.count);
         }
-        if (l->rc == 0 && l->is_routine && !poll_confirms(l)) a->relist.has_missed = true;
+        if (l->rc == 0 && l->is_routine && !poll_confirms(l, l->began_ms))
+            a->relist.has_missed = true;
         for (size_t i = 0; l->rc == 0 && (p = map_next(&a->pods, &i));) pod_compare(l, p);
         agent_resize_retry(a);
     }
@@ -185,7 +188,7 @@ void agent_poll(struct agent *a)
     bool check = !a->checked_ms || now_ms - a->checked_ms >= CHECK_MS;
     if (a->polling || a->stopping || (!check && a->pods.count == 0)) return;
     bool is_routine = relist_is_quiet(&a->relist, cri_events_state(a->runtime_events), now_ms) &&
-                      a->listed && poll_confirms(a->listed);
+                      a->listed && poll_confirms(a->listed, UINT64_MAX);
     if (is_routine && !check) {
         agent_resize_retry(a);
         return;
