@@ -311,6 +311,13 @@ class EveryMaster(ClusterTest):
         for master in leader, leader, follower, follower, leader:
             renew(master)
             self.assertEqual(self.cluster.get(f"{leases}/late", follower), lease)
+        for _ in range(3):
+            renew(leader)
+            exact = self.cluster.get(f"{leases}?resourceVersion={versions[-1]}&resourceVersionMatch=Exact", follower)
+            self.assertEqual([item["spec"] for item in exact["items"]], [lease["spec"]])
+            renew(leader)
+            token = self.cluster.get("/api/v1/namespaces?limit=1", leader)["metadata"]["continue"]
+            self.assertEqual(len(self.cluster.get(f"/api/v1/namespaces?limit=1&continue={token}", follower)["items"]), 1)
         renew(leader)
         events = watch_events(self.cluster, f"{leases}?fieldSelector=metadata.name%3Dlate", created, follower)
         self.addCleanup(events.close)

@@ -419,6 +419,16 @@ static void list_if_unchanged(struct request *r, struct fetch *f)
     }
 }
 
+/* The revision may come from another master, and this one may not have heard of its commit yet. */
+static void list_if_reached(struct request *r, struct fetch *f)
+{
+    if (f->revision < f->known)
+        fetch_unchanged(r, r->route.kind, r->route.ns, f->known, FRESH_LINEARIZABLE,
+                        list_if_unchanged);
+    else
+        list_if_unchanged(r, f);
+}
+
 /* Lists the state at exactly `revision`. A client that is paginating through current Secrets may continue from the
  * cached snapshot. Any other list of Secrets may expose old values, so it has to go through the checks in
  * list_if_unchanged. */
@@ -429,7 +439,7 @@ static void list_exact(struct request *r, uint64_t revision)
     if (s && (!authorize_guards_past(r) || (l->token.revision && !s->from_log)))
         list_answer(r, snapshot_ref(s), revision);
     else
-        fetch_unchanged(r, r->route.kind, r->route.ns, revision, list_if_unchanged);
+        fetch_unchanged(r, r->route.kind, r->route.ns, revision, FRESH_ANY, list_if_reached);
 }
 
 /* Lists the current state. A paginated list reuses the snapshot of an earlier list if nothing has changed since. Leases

@@ -189,12 +189,12 @@ static void command_done(struct command *c, const struct result *result)
 }
 
 void fetch_unchanged(struct request *r, const struct kind *kind, struct str ns, uint64_t known,
-                     void (*then)(struct request *r, struct fetch *f))
+                     enum freshness freshness, void (*then)(struct request *r, struct fetch *f))
 {
     struct fetch *f = fetch_new(r, kind, ns, then);
     f->known = known;
     f->if_unchanged = true;
-    api_query(r->api, &f->query, FRESH_ANY);
+    api_query(r->api, &f->query, freshness);
 }
 
 /* A document has been validated before it is split. */

@@ -44,7 +44,7 @@ void fetch_changed(struct request *r, const struct kind *kind, struct str ns, ui
                    enum freshness freshness, void (*then)(struct request *r, struct fetch *f));
 /* Like fetch_start for all objects of a kind, but reads them only if none has changed since the revision `known`. */
 void fetch_unchanged(struct request *r, const struct kind *kind, struct str ns, uint64_t known,
-                     void (*then)(struct request *r, struct fetch *f));
+                     enum freshness freshness, void (*then)(struct request *r, struct fetch *f));
 /* Releases each object and frees the array, which may be NULL. */
 void objects_free(struct object **objects, size_t count);
 

@@ -117,7 +117,7 @@ static void watch_open(struct watch *w)
 {
     struct request *r = w->request;
     if (watch_needs_old_secrets(w))
-        fetch_unchanged(r, r->route.kind, r->route.ns, w->at, watch_compared);
+        fetch_unchanged(r, r->route.kind, r->route.ns, w->at, FRESH_ANY, watch_compared);
     else
         watch_begin(w);
 }

@@ -209,8 +209,8 @@ static void io_send_append(struct quorum *q, struct peer *to, struct raft_io_sen
                   io_send_written, op);
 }
 
-/* The announcement of a commit needs no response that only repeats a recent one. A heartbeat is always answered,
- * because it follows the last message by a whole interval. */
+/* The announcement of a commit needs no response that only repeats a recent one. A message that does not raise the
+ * commit index is always answered, so the leader misses at most one response. */
 static bool io_send_skips_ack(struct quorum *q, struct peer *to, const struct wire *w)
 {
     const struct sent_ack *last = &to->sent_ack;
