@@ -100,9 +100,7 @@ static void at_once_answered(struct pod_placer *hook, struct command *c, const s
         placement_end(s, c->placement);
         s->helped = true;
     }
-    if (r->http >= 400) return;
-    histogram_add(&s->counts.times, 0);
-    pod_report_bound(s, r);
+    if (r->http < 400) pod_report_bound(s, r);
 }
 
 /* Events are folded in the order in which they were decided, so only the oldest placement can match. */
@@ -112,8 +110,9 @@ void at_once_created(struct scheduler *s, const struct object *pod)
     struct placement *first = container_of(s->at_once.under_way.next, struct placement, link);
     if (first->command->ns != pod->id->ns || !str_is(object_name(pod), first->command->name))
         return;
-    histogram_add(&s->counts.attempts[ATTEMPT_SCHEDULED],
-                  controller_now_ms(s->system) - first->began_ms);
+    const uint64_t took_ms = controller_now_ms(s->system) - first->began_ms;
+    histogram_add(&s->counts.attempts[ATTEMPT_SCHEDULED], took_ms);
+    histogram_add(&s->counts.times, took_ms);
     placement_end(s, first);
 }
 
