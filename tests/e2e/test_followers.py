@@ -317,7 +317,8 @@ class EveryMaster(ClusterTest):
             self.assertEqual([item["spec"] for item in exact["items"]], [lease["spec"]])
             renew(leader)
             token = self.cluster.get("/api/v1/namespaces?limit=1", leader)["metadata"]["continue"]
-            self.assertEqual(len(self.cluster.get(f"/api/v1/namespaces?limit=1&continue={token}", follower)["items"]), 1)
+            page = self.cluster.get(f"/api/v1/namespaces?limit=1&continue={token}", follower)
+            self.assertEqual(len(page["items"]), 1)
         renew(leader)
         events = watch_events(self.cluster, f"{leases}?fieldSelector=metadata.name%3Dlate", created, follower)
         self.addCleanup(events.close)
