@@ -2,6 +2,7 @@
 
 #include "base/trace.h"
 #include "store/keyframe/keyframe_internal.h"
+#include "store/repair.h"
 #include "store/state/state_internal.h"
 
 #include <inttypes.h>
@@ -167,6 +168,8 @@ int compressor_compress(struct compressor *c, bool recent_keyframes, struct erro
                         : compress_committed(c->s, f->number, err);
     /* A file that cannot be read is skipped too, or it would hold up all newer files. The scrub reports it. */
     if (rc && rc != E_FULL && rc != E_BUSY) history_files_add(&c->skipped, f);
+    if (rc == E_CORRUPT)
+        store_note_damage(c->s, f->is_keyframe ? DAMAGE_KEYFRAME : DAMAGE_SEGMENT, f->number, err);
     return rc == E_TOOBIG ? 0 : rc;
 }
 

@@ -370,6 +370,9 @@ static void a_damaged_segment_is_left_alone(void **state)
     struct compressor *c = compressor_new(t->store, 0);
     assert_int_equal(compressor_compress(c, true, &t->err), E_CORRUPT);
     assert_int_equal(scratch_size(path), bytes.len);
+    size_t count;
+    mem_auto struct store_damage *notes = store_list_damage(t->store, &count);
+    assert_true(count == 1 && notes->place == DAMAGE_SEGMENT && notes->number == 1);
     assert_ok(t, compressor_compress(c, true, &t->err));
     assert_int_equal(compressor_inventory(c).compressed_files, 1);
     assert_int_equal(scratch_count(t, "log", ".tmp"), 0);
