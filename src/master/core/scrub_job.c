@@ -21,6 +21,8 @@
 enum { SCRUB_FIRST_MS = 2000, SCRUB_ROUND_MS = 5 * 60 * 1000, SCRUB_STEP_MS = 20 };
 enum { SCRUB_RETRY_MS = 5000 }; /* The pause after a round that could not read every file. */
 enum { SCRUB_BUDGET_BYTES_MS = 64 };
+/* A round is short if the pause between two rounds is this many times as long. */
+enum { SCRUB_SHORT_ROUND_SHARE = 40 };
 /* How often the job looks for new files, checks the newest segment, and stores its progress. */
 enum { SCRUB_LOOK_MS = 5 * 60 * 1000 };
 
@@ -43,8 +45,8 @@ struct scrub_job {
 
     /* The bulk thread owns the remaining fields while a step runs. */
     bool spreads, checks_new_files;
-    uint64_t step_ms,
-        round_pause_ms;        /* When the step was submitted, and the option at that time. */
+    /* When the step was submitted, and the options at that time. */
+    uint64_t step_ms, round_pause_ms, bytes_s;
     uint64_t bytes, paused_ms; /* What the step has read, and how long it has paused for writes. */
     struct scrub_progress progress;
     uint64_t round_ms; /* When the previous round ended, not counting the time between two runs. */
@@ -73,15 +75,16 @@ static bool store_has_damage(struct store *s)
     return count;
 }
 
-/* A directory that the budget covers within the pause between two rounds needs no file, and is checked whole at each
- * start. So is one with damage or an unreadable file, because a restart forgets the notes. A failed write only makes
- * that start repeat some work, and the checks of the disk report its cause. */
+/* A directory that the full rate covers in a few seconds needs no file, and is checked whole at each start. So is one
+ * with damage or an unreadable file, because a restart forgets the notes. A failed write only makes that start repeat
+ * some work, and the checks of the disk report its cause. */
 static void scrub_job_save(struct scrub_job *job)
 {
     struct store *s = job->core->store;
     struct scrub_progress p = job->progress;
     p.position = *scrub_position(job->scrub);
-    job->keeps_file |= p.bytes / SCRUB_BUDGET_BYTES_MS > job->round_pause_ms;
+    job->keeps_file |=
+        p.bytes * 1000 / job->bytes_s > job->round_pause_ms / SCRUB_SHORT_ROUND_SHARE;
     if (!job->keeps_file) return;
     if (store_has_damage(s) || scrub_report(job->scrub)->last.unread.code)
         p = (struct scrub_progress){0};
@@ -210,6 +213,7 @@ bool scrub_job_tick(struct scrub_job *job)
     job->running = true;
     job->spreads = core->options.scrub_period_ms;
     job->step_ms = now_ms;
+    job->bytes_s = core->options.scrub_bytes_s;
     job->round_pause_ms =
         core->options.scrub_round_ms ? core->options.scrub_round_ms : SCRUB_ROUND_MS;
     health_work_begin(&core->health_problems, HEALTH_WORK_SCRUB, now_ms);
