@@ -43,6 +43,8 @@ class Loss(RepairTest):
 
     def damage_running_masters(self):
         """They are paused, because one could otherwise repair its copy from another that is still intact."""
+        # LMDB keeps the page that it last wrote in memory, and may write it again, so the entry must not be on it.
+        self.fill(30, "beyond")
         checkpoint(self.cluster)
         self.cluster.kill(NAMES, signal.SIGSTOP, settle=False)
         try:
