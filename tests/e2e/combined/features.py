@@ -88,8 +88,12 @@ class Sites(Feature):
 
 
 class Settings(Feature):
+    def __init__(self, installation: Installation) -> None:
+        super().__init__(installation)
+        self.is_known = installation.has_settings  # An earlier release lacks this feature's own setting.
+
     def settings(self) -> Document:
-        return {"background-check-hours": 24}
+        return {"background-check-hours": 24} if self.is_known else {}
 
     def check(self) -> None:
         i = self.installation
