@@ -29,6 +29,7 @@ static void turn_timer_end_turn(uv_prepare_t *prepare)
     const int sleep_ms = uv_backend_timeout(prepare->loop);
     if (sleep_ms <= 0 || !rate_limit_take(&t->moves, uv_now(prepare->loop))) return;
     turn_timer_set(t, (long)sleep_ms + TURN_LOOK_MS);
+    own_turn_timer = t;
     activity_alarm = turn_timer_begin_turn;
 }
 
@@ -37,8 +38,7 @@ bool turn_timer_start(struct turn_timer *t, uv_loop_t *loop)
     t->fd = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
     if (t->fd < 0) return false;
     t->moves = rate_limit_full(MOVES_PER_S, MOVES_BURST);
-    own_turn_timer = t;
-    turn_timer_begin_turn();
+    turn_timer_set(t, TURN_LOOK_MS);
     uv_prepare_init(loop, &t->prepare);
     uv_prepare_start(&t->prepare, turn_timer_end_turn);
     uv_unref((uv_handle_t *)&t->prepare);

@@ -19,8 +19,7 @@ struct turn_timer {
     struct rate_limit moves;
 };
 
-/* Call this on the loop's thread, just before running the loop. A thread can have one timer. Returns false if no file
- * descriptor is left. */
+/* Call this just before running the loop. Returns false if no file descriptor is left. */
 MUST_CHECK bool turn_timer_start(struct turn_timer *t, uv_loop_t *loop);
 /* Returns whether the timer has expired since the last call. Any thread may call it. */
 bool turn_timer_take(struct turn_timer *t);
