@@ -284,8 +284,8 @@ FOLDERS = {
         "run",
         "builtin",
         "placement",
-        "suite",
         "arrivals",
+        "suite",
         "replay",
     ],
 

@@ -3,7 +3,7 @@ import json
 import unittest
 from typing import Any
 
-from cluster import Cluster, eventually
+from cluster import LOGSHIP, Cluster, eventually
 
 TRACE = """Job;CPU;Memory (GiB);GPUs;GPU type;Submitted;Duration;Team\r
 first;4;8;2;T4;2026-03-01 10:00:00;1h;a\r
@@ -45,10 +45,30 @@ class Replay(unittest.TestCase):
                          [2, 1, 3000, 100])
         self.assertEqual(results["gpus_allocated_peak"], 2)
         self.assertIn("columns that are not used: Team", notes)
+        self.assertRegex(notes, "1 pods ended while they waited; with --duration-from placement")
+        self.assertEqual(results["wrong_placements"], 0)
         self.assertIn("<b>GPU utilization</b>", report.read_text())
         for resource in "pods", "nodes", "namespaces":
             left = self.cluster.get(f"/api/v1/{resource}?labelSelector=bench.logship/replay")["items"]
             self.assertEqual([item for item in left if item["status"].get("phase") != "Terminating"], [])
+
+    def test_queueing_in_a_running_cluster(self) -> None:
+        trace = self.cluster.dir / "queue.csv"
+        trace.write_text("cpu,duration\n" + "1,1h\n" * 3)
+        results, notes = self.replay(trace, "--node-shape", "1:cpu=1", "--duration-from", "placement",
+                                     "--dir", self.cluster.dir)
+        self.assertEqual([results[key] for key in ("placed", "wait_max_s", "makespan_s")], [3, 7200, 10800])
+        self.assertNotIn("ended while", notes)
+
+    def test_two_builds(self) -> None:
+        trace = self.cluster.dir / "builds.csv"
+        trace.write_text("cpu,created,scheduled,deleted\n1,0,2,5\n")
+        options = trace, "--nodes", "2", "--against", LOGSHIP, "--rounds", "1", "--dir", self.cluster.dir
+        results, _ = self.replay(*options)
+        self.assertEqual(results["placed"], {"here": [1, 1, 1], "there": [1, 1, 1]})
+        self.assertEqual(results["recorded"]["wait_max_s"], 2)
+        self.assertRegex(self.cluster.logship("bench", "replay", *options).stdout,
+                         r"(?s)\nplaced +1 \(1 to 1\) +1 \(1 to 1\) +1.00\n.*recorded\n.*wait_max_s +2.0")
 
     def test_own_log(self) -> None:
         def create(name: str) -> int:

@@ -40,7 +40,8 @@ class Terminal:
         self.directory = tempfile.TemporaryDirectory(prefix="manual-")
         self.home = pathlib.Path(self.directory.name)
         (self.home / "build").mkdir()
-        (self.home / "scripts").symlink_to(TOP / "scripts")
+        for name in "scripts", "examples":
+            (self.home / name).symlink_to(TOP / name)
         for name in "logship", "kubectl-past":
             (self.home / "build" / name).symlink_to(pathlib.Path(LOGSHIP).resolve())
         # The two settings of Go each save a tenth of kubectl's CPU time.

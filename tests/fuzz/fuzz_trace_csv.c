@@ -17,7 +17,7 @@ static void check_events(const struct arrivals *a)
         if (e->type == ARRIVAL_NODE)
             arrival_put_node(&a->nodes[e->index], e->state, &object);
         else
-            arrival_put_pod(a, e->index, &object);
+            arrival_put_pod(a, e->index, 0, NULL, &object);
         assert(mp_valid(object.data, object.len));
     }
 }
@@ -25,7 +25,7 @@ static void check_events(const struct arrivals *a)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct str text = {(const char *)data, size};
-    /* The column "count" is ignored, because a million nodes would only slow the fuzzer down. */
+    /* The column "count" is ignored, because a million nodes or pods would only slow the fuzzer down. */
     const char *no_count[] = {"count=", NULL};
     struct arrivals *a = arrivals_new();
     struct error err = {0};
@@ -33,13 +33,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                      &(struct csv_options){.columns = {no_count, 1}}, &err);
     assert(!rc || err.text[0]);
     err = (struct error){0};
-    rc = csv_arrivals_read_pods(a, "pods", text, &(struct csv_options){0}, &err);
+    rc = csv_arrivals_read_pods(a, "pods", text, &(struct csv_options){.columns = {no_count, 1}},
+                                &err);
     assert(!rc || err.text[0]);
     if (!rc) {
         struct placement_quality quality;
         check_events(a);
-        placement_quality_of(a, NULL, &quality);
-        assert(quality.pods == a->pod_count && quality.wait_p50_s >= 0);
+        if (size % 2) arrivals_run_from_placement(a);
+        timeline_auto struct timeline t = timeline_of(a, NULL);
+        placement_quality_of(&t, &quality);
+        assert(quality.pods == a->pod_count && quality.waits.percentiles_s[0] >= -1e-6);
     }
     arrivals_free(a);
     return 0;

@@ -24,7 +24,8 @@ static void check_template(const struct go_template *t, const struct plan_step *
         mp_put(&object, it.value);
         workload_object_name(it.value, 1, &name);
         workload_upgrade_device_api(&object);
-        workload_adapt_pod(&object, (struct pod_adaptation){true, true}, &classes);
+        workload_adapt_pod(&object, (struct pod_adaptation){.confined = true, .updated = true},
+                           &classes);
         workload_adapt_node(&object, step, 7, STR("node"));
         assert(mp_valid(object.data, object.len));
         assert(!classes.len || mp_valid(classes.data, classes.len));

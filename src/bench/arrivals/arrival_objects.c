@@ -10,10 +10,11 @@
 #include <stdio.h>
 #include <xxhash.h>
 
-#define HOSTNAME_LABEL       "kubernetes.io/hostname"
-#define NAMESPACE_NAME_LABEL "kubernetes.io/metadata.name"
-#define OWN_LABEL            FIELD_TEXT(ARRIVAL_LABEL, "true")
-#define OWN_TAINT            FIELD_GROUP(FIELD_TEXT("key", ARRIVAL_LABEL), FIELD_TEXT("effect", "NoSchedule"))
+#define HOSTNAME_LABEL "kubernetes.io/hostname"
+#define PAUSE_CONTAINER                                                                            \
+    FIELD_GROUP(FIELD_TEXT("name", "main"), FIELD_TEXT("image", "registry.k8s.io/pause:3.10"))
+#define OWN_LABEL FIELD_TEXT(ARRIVAL_LABEL, "true")
+#define OWN_TAINT FIELD_GROUP(FIELD_TEXT("key", ARRIVAL_LABEL), FIELD_TEXT("effect", "NoSchedule"))
 
 enum { USER_PRIORITY_MAX = 1000000000, CLUSTER_CRITICAL_PRIORITY = 2000000000 };
 
@@ -24,6 +25,12 @@ void arrival_name(struct str original, char out[ARRIVAL_NAME_SIZE])
         name_check_dns_label(str_of(out)))
         snprintf(out, ARRIVAL_NAME_SIZE, "replay-%016" PRIx64,
                  (uint64_t)XXH3_64bits(original.p, original.n));
+}
+
+void arrival_pod_name(uint32_t index, unsigned restarts, char out[ARRIVAL_NAME_SIZE])
+{
+    const int n = snprintf(out, ARRIVAL_NAME_SIZE, ARRIVAL_POD_PREFIX "%" PRIu32, index);
+    if (restarts) snprintf(out + n, (size_t)(ARRIVAL_NAME_SIZE - n), "-%u", restarts);
 }
 
 /* Returns whether this is the resource of a GPU vendor, such as "nvidia.com/gpu" or "gpu.intel.com/i915". */
@@ -57,9 +64,9 @@ static bool rule_has_merged_key(struct mp term, struct mp key)
 static bool rule_holds_names(struct mp parent, struct str key)
 {
     struct mp subject = mp_get(parent, "key");
-    return str_is(key, "namespaces") || str_is(key, NAMESPACE_NAME_LABEL) ||
+    return str_is(key, "namespaces") || str_is(key, ARRIVAL_NAMESPACE_LABEL) ||
            (str_is(key, "values") &&
-            (mp_is(subject, "metadata.name") || mp_is(subject, NAMESPACE_NAME_LABEL)));
+            (mp_is(subject, "metadata.name") || mp_is(subject, ARRIVAL_NAMESPACE_LABEL)));
 }
 
 /* Copies the value of `key` in `parent`, and translates the names of nodes and namespaces in it. */
@@ -146,7 +153,7 @@ static void namespace_require(struct arrivals *a, const char *name, struct mp la
 {
     record_list_auto struct record_list kept = {0};
     for (struct mp_iter it = mp_items(labels); mp_iter_next(&it);)
-        if (!str_is(it.key, NAMESPACE_NAME_LABEL) && !str_is(it.key, ARRIVAL_LABEL) &&
+        if (!str_is(it.key, ARRIVAL_NAMESPACE_LABEL) && !str_is(it.key, ARRIVAL_LABEL) &&
             !str_starts(it.key, "pod-security.kubernetes.io/"))
             record_list_add_pair(&kept, it.key, FIELD_VALUE(NULL, it.value));
     prerequisite_add(a, name, true,
@@ -265,8 +272,7 @@ static void reduce_pod(struct arrivals *a, struct arrival_source from, struct ar
                 "spec",
                 FIELD_ARRAY(
                     "containers",
-                    RECORD(FIELD_TEXT("name", "main"),
-                           FIELD_TEXT("image", "registry.k8s.io/pause:3.10"),
+                    RECORD(PAUSE_CONTAINER,
                            FIELD_MAP("resources", FIELD_MAP("requests", FIELD_PAIRS(&requests)),
                                      OMIT_EMPTY(FIELD_MAP("limits", FIELD_PAIRS(&limits)))),
                            OMIT_EMPTY(FIELD_LIST("ports", &ports)))),
@@ -294,24 +300,51 @@ const struct arrival_template *arrival_template_of(struct arrivals *a, struct ar
     t->metadata = mp_get(kept, "metadata");
     t->spec = mp_get(kept, "spec");
     t->ns = arena_text(a->arena, mp_str(mp_get(t->metadata, "namespace")));
+    t->original_ns = arena_text(a->arena, from.ns);
     if (from.gpu_models) t->gpu_models = arena_text(a->arena, str_of(from.gpu_models));
     if (only_node.n) t->only_node = arena_text(a->arena, only_node);
     map_put(&a->templates, kept.raw.p, kept.raw.n, t);
     return t;
 }
 
-void arrival_put_pod(const struct arrivals *a, uint32_t index, struct buf *out)
+/* The annotations let a scheduler plan with the trace's times, which its own clock does not show. */
+void arrival_put_pod(const struct arrivals *a, uint32_t index, unsigned restarts,
+                     const char *scheduler, struct buf *out)
 {
     const struct arrival_pod *pod = &a->pods[index];
-    char name[ARRIVAL_NAME_SIZE], node[ARRIVAL_NAME_SIZE] = "";
-    snprintf(name, sizeof name, ARRIVAL_POD_PREFIX "%" PRIu32, index);
+    char name[ARRIVAL_NAME_SIZE], node[ARRIVAL_NAME_SIZE] = "", arrival[32], duration[32] = "";
+    arrival_pod_name(index, restarts, name);
+    snprintf(arrival, sizeof arrival, "%.15g", pod->created_s);
+    if (pod->duration_s != ARRIVAL_NEVER)
+        snprintf(duration, sizeof duration, "%.15g", pod->duration_s);
     if (pod->given_node != ARRIVAL_NO_NODE)
         arrival_name(str_of(a->nodes[pod->given_node].name), node);
+    const struct record_field annotations =
+        FIELD_MAP("annotations", FIELD_TEXT("bench.logship/arrival-seconds", arrival),
+                  OMIT_EMPTY(FIELD_TEXT("bench.logship/duration-seconds", duration)));
     record_write(out, RECORD(FIELD_TEXT("apiVersion", "v1"), FIELD_TEXT("kind", "Pod"),
                              FIELD_MAP("metadata", FIELD_TEXT("name", name),
-                                       FIELD_ITEMS_OF(pod->template->metadata)),
+                                       FIELD_ITEMS_OF(pod->template->metadata),
+                                       FIELD_IF(a->runs_from_placement, annotations)),
                              FIELD_MAP("spec", FIELD_ITEMS_OF(pod->template->spec),
+                                       OMIT_EMPTY(FIELD_TEXT("schedulerName", scheduler)),
                                        OMIT_EMPTY(FIELD_TEXT("nodeName", node)))));
+}
+
+void arrival_put_probe(const char *name, const struct arrival_amounts *capacity,
+                       const char *scheduler, struct buf *out)
+{
+    const struct record_field requests =
+        FIELD_MAP("requests", FIELD_IF(capacity->of[AMOUNT_CPU], FIELD_TEXT("cpu", "1m")),
+                  FIELD_IF(capacity->of[AMOUNT_MEMORY], FIELD_TEXT("memory", "1")));
+    record_write(
+        out, RECORD(FIELD_TEXT("apiVersion", "v1"), FIELD_TEXT("kind", "Pod"),
+                    FIELD_MAP("metadata", FIELD_TEXT("name", name), FIELD_MAP("labels", OWN_LABEL)),
+                    FIELD_MAP("spec",
+                              FIELD_ARRAY("containers", RECORD(PAUSE_CONTAINER,
+                                                               FIELD_MAP("resources", requests))),
+                              FIELD_ARRAY("tolerations", RECORD(FIELD_TEXT("operator", "Exists"))),
+                              OMIT_EMPTY(FIELD_TEXT("schedulerName", scheduler)))));
 }
 
 /* --- nodes --- */

@@ -8,15 +8,19 @@
 
 #include "bench/arrivals/arrivals.h"
 
-#define ARRIVAL_LABEL     "bench.logship/replay"
-#define ARRIVAL_GPU       "nvidia.com/gpu"
-#define ARRIVAL_GPU_LABEL "nvidia.com/gpu.product"
-/* The name of a pod is this prefix and its index. */
+#define ARRIVAL_LABEL           "bench.logship/replay"
+#define ARRIVAL_GPU             "nvidia.com/gpu"
+#define ARRIVAL_GPU_LABEL       "nvidia.com/gpu.product"
+#define ARRIVAL_NAMESPACE_LABEL "kubernetes.io/metadata.name"
+/* The name of a pod begins with this prefix and its index. */
 #define ARRIVAL_POD_PREFIX "replay-"
 
 enum { ARRIVAL_NAME_SIZE = 64 };
 /* Writes the name that a node or namespace has in the replay. Any text results in a valid DNS label. */
 void arrival_name(struct str original, char out[ARRIVAL_NAME_SIZE]);
+
+/* A pod that is created again gets a new name, so that a late request for its predecessor cannot hit it. */
+void arrival_pod_name(uint32_t index, unsigned restarts, char out[ARRIVAL_NAME_SIZE]);
 
 /* The original of a pod. */
 struct arrival_source {
@@ -34,7 +38,11 @@ const struct arrival_node_state *arrival_node_state_of(struct arrivals *a,
                                                        struct mp labels, struct mp spec,
                                                        struct mp allocatable);
 
-/* These two append the object that a replay creates, as msgpack. */
-void arrival_put_pod(const struct arrivals *a, uint32_t index, struct buf *out);
+/* These append the object that a replay creates, as msgpack. `scheduler` is a schedulerName, or NULL. */
+void arrival_put_pod(const struct arrivals *a, uint32_t index, unsigned restarts,
+                     const char *scheduler, struct buf *out);
+/* A probe is a pod outside the trace that fits on any node with this capacity. */
+void arrival_put_probe(const char *name, const struct arrival_amounts *capacity,
+                       const char *scheduler, struct buf *out);
 void arrival_put_node(const struct arrival_node *node, const struct arrival_node_state *state,
                       struct buf *out);

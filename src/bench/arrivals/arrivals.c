@@ -2,6 +2,8 @@
 
 #include "base/mem.h"
 
+#include <sodium.h>
+
 struct arrivals *arrivals_new(void)
 {
     struct arrivals *a = mem_new(struct arrivals);
@@ -62,6 +64,65 @@ void arrivals_add_event(struct arrivals *a, struct arrival_event event)
     a->events[a->event_count++] = event;
     if (event.type == ARRIVAL_NODE) a->nodes[event.index].state = event.state;
     a->end_s = fmax(a->end_s, event.at_s);
+}
+
+/* Times are rounded to microseconds, so that a sum of fractions equals the time that the trace means. */
+static double time_round_s(double s)
+{
+    return round(s * 1e6) / 1e6;
+}
+
+double arrival_stay_end_s(const struct arrivals *a, uint32_t pod, struct arrival_stay stay)
+{
+    const struct arrival_pod *p = &a->pods[pod];
+    return fmin(stay.until_s,
+                a->runs_from_placement ? time_round_s(stay.from_s + p->duration_s) : p->deleted_s);
+}
+
+char *arrivals_sha256(const struct arrivals *a)
+{
+    enum { HEX_SIZE = 2 * crypto_hash_sha256_BYTES + 1 };
+    crypto_hash_sha256_state state;
+    unsigned char hash[crypto_hash_sha256_BYTES];
+    buf_auto struct buf text = BUF_INIT;
+    crypto_hash_sha256_init(&state);
+    for (const struct arrival_event *e = a->events; e < a->events + a->event_count; e++) {
+        buf_printf(&text, "%d %u %.6f ", e->type, e->index, e->at_s);
+        if (e->type == ARRIVAL_NODE) {
+            buf_printf(&text, "%d %d ", e->state->cordoned, e->state->removed);
+            mp_put(&text, e->state->labels);
+            mp_put(&text, e->state->taints);
+            mp_put(&text, e->state->allocatable);
+        } else if (e->type == ARRIVAL_CREATE) {
+            const struct arrival_pod *pod = &a->pods[e->index];
+            buf_printf(&text, "%u %.6f ", pod->given_node, pod->duration_s);
+            mp_put(&text, pod->template->metadata);
+            mp_put(&text, pod->template->spec);
+        }
+        crypto_hash_sha256_update(&state, (const unsigned char *)text.data, text.len);
+        buf_clear(&text);
+    }
+    crypto_hash_sha256_final(&state, hash);
+    return sodium_bin2hex(mem_alloc(HEX_SIZE), HEX_SIZE, hash, sizeof hash);
+}
+
+void arrivals_run_from_placement(struct arrivals *a)
+{
+    size_t unknown = 0;
+    for (struct arrival_pod *pod = a->pods; pod < a->pods + a->pod_count; pod++) {
+        const bool was_placed = pod->recorded.from_s != ARRIVAL_NEVER;
+        unknown += a->has_recorded_times && !was_placed && pod->deleted_s != ARRIVAL_NEVER;
+        pod->duration_s =
+            time_round_s(pod->deleted_s - (was_placed ? pod->recorded.from_s : pod->created_s));
+        pod->created_s = time_round_s(pod->created_s);
+    }
+    arrivals_drop_deletions(a);
+    for (size_t i = 0; i < a->event_count; i++) a->events[i].at_s = time_round_s(a->events[i].at_s);
+    a->runs_from_placement = true;
+    if (unknown)
+        arrivals_note(
+            a, "%zu pods were never placed in the trace, and run for as long as they existed there",
+            unknown);
 }
 
 void arrivals_drop_deletions(struct arrivals *a)

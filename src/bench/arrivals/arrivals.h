@@ -20,9 +20,18 @@ struct arrival_amounts {
     int64_t of[AMOUNT_COUNT];
 };
 
+static inline bool arrival_amounts_fit(const struct arrival_amounts *wanted,
+                                       const __int128 used[AMOUNT_COUNT],
+                                       const struct arrival_amounts *capacity)
+{
+    for (size_t i = 0; i < AMOUNT_COUNT; i++)
+        if (wanted->of[i] && used[i] + wanted->of[i] > capacity->of[i]) return false;
+    return true;
+}
+
 /* The parts of a pod that affect its scheduling (arrival_objects.h). Equal pods share one template. */
 struct arrival_template {
-    const char *ns; /* The namespace in the replay. */
+    const char *ns, *original_ns; /* The namespace in the replay, and in the trace. */
     struct mp metadata, spec;
     struct arrival_amounts requests;
     int64_t priority;
@@ -43,13 +52,29 @@ struct arrival_stay {
 };
 #define ARRIVAL_UNPLACED ((struct arrival_stay){ARRIVAL_NEVER, ARRIVAL_NEVER, ARRIVAL_NO_NODE})
 
+/* A stay that ended with an eviction, after which the pod was created again. */
+struct arrival_eviction {
+    uint32_t pod;
+    struct arrival_stay stay;
+};
+
+/* What happened in a replay. */
+struct arrival_outcome {
+    const struct arrival_stay *stays;         /* The last stay of each pod. */
+    const struct arrival_eviction *evictions; /* The earlier stays, in the order of their ends. */
+    size_t eviction_count;
+};
+
 struct arrival_pod {
     const char *name; /* The original name, for messages. */
     const struct arrival_template *template;
     double created_s, deleted_s;
+    double duration_s; /* It applies instead of `deleted_s` if pods run from their placement. */
     struct arrival_stay recorded; /* What really happened, if the trace says so. */
     /* The node on which the pod is created without a scheduler, or ARRIVAL_NO_NODE. */
     uint32_t given_node;
+    uint32_t successor; /* With `is_exact`, the pod as which it goes on after a change, or 0. */
+    bool is_successor;
     bool initial; /* The pod was already running at the start. */
     bool skipped; /* The pod cannot exist without a node that was left out. */
 };
@@ -96,7 +121,12 @@ struct arrivals {
     double end_s;
     /* Whether the trace records when the pods were placed, and whether it records where. */
     bool has_recorded_times, has_recorded_nodes;
-    struct buf notes; /* Lines that tell the user what the replay leaves out or changes. */
+    bool runs_from_placement;
+    /* The arrivals are read from a log to judge its placements, not to be replayed. A placed pod that changes then
+     * departs and arrives again, and a deleted node is gone instead of cordoned. */
+    bool is_exact;
+    bool has_device_classes; /* Devices may provide an extended resource that a node lacks. */
+    struct buf notes;        /* Lines that tell the user what the replay leaves out or changes. */
 };
 
 struct arrivals *arrivals_new(void);
@@ -112,10 +142,22 @@ uint32_t arrivals_add_pod(struct arrivals *a, struct str name, const struct arri
 uint32_t arrivals_add_node(struct arrivals *a, struct str name);
 void arrivals_add_event(struct arrivals *a, struct arrival_event event);
 
+/* Returns the node's original name, or NULL for ARRIVAL_NO_NODE. */
+static inline const char *arrivals_node_name(const struct arrivals *a, uint32_t node)
+{
+    return node == ARRIVAL_NO_NODE ? NULL : a->nodes[node].name;
+}
+/* Returns when the pod ends, given its stay, or ARRIVAL_NEVER. */
+double arrival_stay_end_s(const struct arrivals *a, uint32_t pod, struct arrival_stay stay);
+/* Returns the SHA-256 of all that a replay sends, in hexadecimal. The caller frees it with mem_free. */
+char *arrivals_sha256(const struct arrivals *a);
+
 /* --- changes that ask "what if" --- */
 
 /* Makes all pods stay forever. */
 void arrivals_drop_deletions(struct arrivals *a);
+/* Makes each pod run for as long as it did in the trace, however long it has to wait. */
+void arrivals_run_from_placement(struct arrivals *a);
 /* Makes the scheduler also place the pods that were already running at the start. */
 void arrivals_reschedule(struct arrivals *a);
 /* Leaves out the nodes that match "NAME" or "LABEL=VALUE". Returns E_NOTFOUND if none does. */

@@ -11,13 +11,13 @@
 
 struct csv_reading {
     struct arrivals *arrivals;
-    struct csv_table table;
+    struct csv_sheet table;
     struct map names;   /* The names of the nodes, to find duplicates. */
     size_t shared_gpus; /* The number of pods whose GPU request was rounded up. */
     bool has_dates, has_numbers;
 };
 
-static double row_number(const struct csv_table *t, enum csv_field field, double otherwise)
+static double row_number(const struct csv_sheet *t, enum csv_field field, double otherwise)
 {
     return isnan(t->numbers[field]) ? otherwise : t->numbers[field];
 }
@@ -29,7 +29,7 @@ static double row_round_up(double amount)
 }
 
 /* Appends the row's CPU, memory and GPUs as a map of quantities. `pods` is 0 for a pod's requests. */
-static void row_put_resources(const struct csv_table *t, double gpus, double pods, struct buf *out)
+static void row_put_resources(const struct csv_sheet *t, double gpus, double pods, struct buf *out)
 {
     char cpu[32];
     snprintf(cpu, sizeof cpu, "%.0fm", row_round_up(row_number(t, CSV_CPU, 0) * 1000));
@@ -40,7 +40,7 @@ static void row_put_resources(const struct csv_table *t, double gpus, double pod
 }
 
 /* Appends a GPU model as a label value, in which a dash replaces each character that is not allowed. */
-static int row_put_model(const struct csv_table *t, struct str model, struct buf *out,
+static int row_put_model(const struct csv_sheet *t, struct str model, struct buf *out,
                          struct error *err)
 {
     size_t from = out->len;
@@ -49,20 +49,20 @@ static int row_put_model(const struct csv_table *t, struct str model, struct buf
         buf_putc(out, isalnum((unsigned char)c) || c == '.' || c == '_' ? c : '-');
     }
     if (model.n && !name_check_label_value((struct str){out->data + from, model.n})) return 0;
-    return csv_table_refuse(t, CSV_GPU_MODEL,
+    return csv_sheet_refuse(t, CSV_GPU_MODEL,
                             "is not a GPU model; write up to 63 characters that start and end with "
                             "a letter or digit, and separate alternatives with |",
                             err);
 }
 
 /* A spreadsheet's row of sums would otherwise become one huge pod or node. */
-static int row_check_name(const struct csv_table *t, struct error *err)
+static int row_check_name(const struct csv_sheet *t, struct error *err)
 {
     static const char *const sums[] = {"total", "totals", "sum", "grand total"};
     struct str name = t->texts[CSV_NAME];
     for (size_t i = 0; i < COUNT_OF(sums); i++)
         if (name.n == strlen(sums[i]) && strncasecmp(name.p, sums[i], name.n) == 0)
-            return csv_table_refuse(t, CSV_NAME, "looks like a row of sums; remove or rename it",
+            return csv_sheet_refuse(t, CSV_NAME, "looks like a row of sums; remove or rename it",
                                     err);
     return 0;
 }
@@ -92,7 +92,7 @@ int arrivals_add_nodes(struct arrivals *a, size_t count, struct mp labels, struc
 
 static int row_add_nodes(struct csv_reading *r, struct error *err)
 {
-    const struct csv_table *t = &r->table;
+    const struct csv_sheet *t = &r->table;
     struct arrivals *a = r->arrivals;
     buf_auto struct buf model = BUF_INIT, labels = BUF_INIT, allocatable = BUF_INIT;
     double gpus = row_number(t, CSV_GPU, 0);
@@ -102,9 +102,9 @@ static int row_add_nodes(struct csv_reading *r, struct error *err)
                          "line %zu has no CPU, memory or GPU; fill them in, or remove it if it is "
                          "a row of units",
                          t->csv.line);
-    if (gpus != floor(gpus)) return csv_table_refuse(t, CSV_GPU, "is not a whole number", err);
+    if (gpus != floor(gpus)) return csv_sheet_refuse(t, CSV_GPU, "is not a whole number", err);
     if (name.n && map_put(&r->names, name.p, name.n, r))
-        return csv_table_refuse(t, CSV_NAME, "is also the name of an earlier node; rename one",
+        return csv_sheet_refuse(t, CSV_NAME, "is also the name of an earlier node; rename one",
                                 err);
     if (t->texts[CSV_GPU_MODEL].n && row_put_model(t, t->texts[CSV_GPU_MODEL], &model, err))
         return E_INVALID;
@@ -130,7 +130,7 @@ static double row_gpus(struct csv_reading *r)
 static int row_template(struct csv_reading *r, const struct arrival_template **out,
                         struct error *err)
 {
-    const struct csv_table *t = &r->table;
+    const struct csv_sheet *t = &r->table;
     buf_auto struct buf requests = BUF_INIT, marked = BUF_INIT, pod = BUF_INIT;
     record_list_auto struct record_list models = {0};
     struct str rest = t->texts[CSV_GPU_MODEL], model;
@@ -155,55 +155,81 @@ static int row_template(struct csv_reading *r, const struct arrival_template **o
                   "spec",
                   FIELD_ARRAY("containers",
                               RECORD(FIELD_MAP("resources", FIELD_VALUE("requests", &requests)))),
-                  FIELD_INT("priority", row_number(t, CSV_PRIORITY, 0)),
+                  FIELD_INT("priority",
+                            row_number(t, CSV_PRIORITY, row_number(t, CSV_PRIORITY_CLASS, 0))),
                   FIELD_IF(models.count, affinity))));
     *out = arrival_template_of(
-        r->arrivals, (struct arrival_source){.ns = STR("trace"),
-                                             .pod = mp_read_buf(&pod),
-                                             .gpu_models = models.count ? marked.data : NULL});
+        r->arrivals, (struct arrival_source){
+                         .ns = t->texts[CSV_NAMESPACE].n ? t->texts[CSV_NAMESPACE] : STR("trace"),
+                         .pod = mp_read_buf(&pod),
+                         .gpu_models = models.count ? marked.data : NULL});
     return 0;
+}
+
+/* A trace that records placements leaves both times empty for a pod that was placed before its start. */
+static bool row_was_running(const struct csv_sheet *t)
+{
+    return t->fields[CSV_SCHEDULED].meaning && isnan(t->numbers[CSV_CREATED]) &&
+           isnan(t->numbers[CSV_SCHEDULED]);
 }
 
 static int row_check_times(struct csv_reading *r, struct error *err)
 {
-    const struct csv_table *t = &r->table;
-    if (t->fields[CSV_CREATED].meaning && isnan(t->numbers[CSV_CREATED]))
-        return csv_table_refuse(t, CSV_CREATED, "is not a time; every pod needs one", err);
+    const struct csv_sheet *t = &r->table;
+    if (t->fields[CSV_CREATED].meaning && isnan(t->numbers[CSV_CREATED]) && !row_was_running(t))
+        return csv_sheet_refuse(t, CSV_CREATED, "is not a time; every pod needs one", err);
     static const enum csv_field times[] = {CSV_CREATED, CSV_SCHEDULED, CSV_DELETED};
     for (size_t i = 0; i < COUNT_OF(times); i++) {
         struct str text = t->texts[times[i]];
         if (text.n) *(text.n > 4 && text.p[4] == '-' ? &r->has_dates : &r->has_numbers) = true;
         if (r->has_dates && r->has_numbers)
-            return csv_table_refuse(t, times[i],
+            return csv_sheet_refuse(t, times[i],
                                     "mixes dates and numbers; write all times in one form", err);
         if (t->numbers[times[i]] < t->numbers[CSV_CREATED])
-            return csv_table_refuse(
+            return csv_sheet_refuse(
                 t, times[i], "is before the pod's creation; correct it, or leave it empty", err);
     }
     return 0;
 }
 
+/* The start of the trace is not known yet, so a pod that was running then keeps its duration for pods_add_events. */
+static void row_set_times(const struct csv_sheet *t, struct arrival_pod *pod)
+{
+    const double started_s = row_number(t, CSV_SCHEDULED, pod->created_s),
+                 duration_s = row_number(t, CSV_DURATION, ARRIVAL_NEVER);
+    pod->initial = row_was_running(t);
+    pod->duration_s = pod->initial ? duration_s : 0;
+    pod->deleted_s =
+        row_number(t, CSV_DELETED, pod->initial ? ARRIVAL_NEVER : started_s + duration_s);
+    if (!isnan(t->numbers[CSV_SCHEDULED])) pod->recorded.from_s = fmin(started_s, pod->deleted_s);
+}
+
 static int row_add_pod(struct csv_reading *r, struct error *err)
 {
-    const struct csv_table *t = &r->table;
+    const struct csv_sheet *t = &r->table;
     const struct arrival_template *template = NULL;
     int rc = row_check_times(r, err);
     if (!rc) rc = row_template(r, &template, err);
     if (rc) return rc;
-    char line[32];
-    snprintf(line, sizeof line, "line %zu", t->csv.line);
-    struct str name = t->texts[CSV_NAME].n ? t->texts[CSV_NAME] : str_of(line);
-    uint32_t index = arrivals_add_pod(r->arrivals, name, template, row_number(t, CSV_CREATED, 0));
-    struct arrival_pod *pod = &r->arrivals->pods[index];
-    double started_s = row_number(t, CSV_SCHEDULED, pod->created_s);
-    pod->deleted_s =
-        row_number(t, CSV_DELETED, started_s + row_number(t, CSV_DURATION, ARRIVAL_NEVER));
-    if (!isnan(t->numbers[CSV_SCHEDULED])) pod->recorded.from_s = fmin(started_s, pod->deleted_s);
+    const size_t count = (size_t)row_number(t, CSV_COUNT, 1);
+    if (count > 1 && r->arrivals->pod_count + count > ARRIVAL_COPIES_MAX)
+        return csv_sheet_refuse(t, CSV_COUNT,
+                                "makes more than ten million pods; replay a part of the rows", err);
+    buf_auto struct buf name = BUF_INIT;
+    for (size_t i = 0; i < count; i++) {
+        buf_clear(&name);
+        buf_append(&name, t->texts[CSV_NAME].p, t->texts[CSV_NAME].n);
+        if (!name.len) buf_printf(&name, "line %zu", t->csv.line);
+        if (count > 1) buf_printf(&name, " #%zu", i + 1);
+        const uint32_t index =
+            arrivals_add_pod(r->arrivals, buf_str(&name), template, row_number(t, CSV_CREATED, 0));
+        row_set_times(t, &r->arrivals->pods[index]);
+    }
     return 0;
 }
 
-/* At equal times, deletions come before creations, except for a pod that is created at that very time. Otherwise the
- * rows keep their order. */
+/* At equal times, deletions come before creations, except for a pod that is created at that very time. Pods that were
+ * already running come before all others. Otherwise the rows keep their order. */
 static int event_compare(const void *left, const void *right, void *ctx)
 {
     const struct arrival_event *e[2] = {left, right};
@@ -211,7 +237,7 @@ static int event_compare(const void *left, const void *right, void *ctx)
     int rank[2];
     if (e[0]->at_s != e[1]->at_s) return e[0]->at_s < e[1]->at_s ? -1 : 1;
     for (int i = 0; i < 2; i++)
-        rank[i] = e[i]->type == ARRIVAL_CREATE                   ? 1
+        rank[i] = e[i]->type == ARRIVAL_CREATE ? (a->pods[e[i]->index].initial ? -1 : 1)
                   : a->pods[e[i]->index].created_s == e[i]->at_s ? 2
                                                                  : 0;
     if (rank[0] != rank[1]) return rank[0] - rank[1];
@@ -222,17 +248,30 @@ static void pods_add_events(struct arrivals *a)
 {
     size_t first = a->event_count;
     double start_s = ARRIVAL_NEVER;
-    for (size_t i = 0; i < a->pod_count; i++) start_s = fmin(start_s, a->pods[i].created_s);
+    size_t running = 0;
+    for (size_t i = 0; i < a->pod_count; i++)
+        start_s = fmin(start_s, a->pods[i].initial ? a->pods[i].deleted_s : a->pods[i].created_s);
+    if (start_s == ARRIVAL_NEVER) start_s = 0;
     for (uint32_t i = 0; i < a->pod_count; i++) {
         struct arrival_pod *pod = &a->pods[i];
         pod->created_s -= start_s;
         pod->deleted_s -= start_s;
         pod->recorded.from_s -= start_s;
+        if (pod->initial) {
+            pod->created_s = pod->recorded.from_s = 0;
+            pod->deleted_s = fmin(pod->deleted_s, pod->duration_s);
+            running++;
+        }
         arrivals_add_event(a, (struct arrival_event){pod->created_s, ARRIVAL_CREATE, i, NULL});
         if (pod->deleted_s != ARRIVAL_NEVER)
             arrivals_add_event(a, (struct arrival_event){pod->deleted_s, ARRIVAL_DELETE, i, NULL});
     }
     qsort_r(a->events + first, a->event_count - first, sizeof *a->events, event_compare, a);
+    if (running)
+        arrivals_note(a,
+                      "%zu pods have no creation time, so they were already running; the scheduler "
+                      "places them first",
+                      running);
 }
 
 /* --- files --- */
@@ -242,15 +281,15 @@ static int csv_read_rows(struct csv_reading *r, const char *file, struct str tex
                          struct error *err)
 {
     buf_auto struct buf notes = BUF_INIT;
-    const struct csv_table *t = &r->table;
+    const struct csv_sheet *t = &r->table;
     size_t rows = 0;
-    int rc = csv_table_open(&r->table, text, subject, options, &notes, err);
+    int rc = csv_sheet_open(&r->table, text, subject, options, &notes, err);
     if (!rc && !t->fields[CSV_CREATED].meaning &&
         (t->fields[CSV_DELETED].meaning || t->fields[CSV_SCHEDULED].meaning))
         rc = error_set(
             err, E_INVALID,
             "no column says when the pods were created; name it with --column created=HEADER");
-    for (; !rc && !(rc = csv_table_next(&r->table, err)); rows++) {
+    for (; !rc && !(rc = csv_sheet_next(&r->table, err)); rows++) {
         rc = row_check_name(t, err);
         if (!rc) rc = subject == CSV_PODS ? row_add_pod(r, err) : row_add_nodes(r, err);
     }
@@ -258,7 +297,7 @@ static int csv_read_rows(struct csv_reading *r, const char *file, struct str tex
     for (struct str rest = buf_str(&notes), line; str_split(&rest, '\n', &line) && line.n;)
         arrivals_note(r->arrivals, "%s: %.*s", file, STR_ARGS(line));
     map_free(&r->names);
-    csv_table_free(&r->table);
+    csv_sheet_free(&r->table);
     return rc ? error_wrap(err, rc, "%s", file) : 0;
 }
 

@@ -5,6 +5,8 @@
 #include "bench/arrivals/csv_columns.h"
 
 enum { CSV_FILE_MAX = 1 << 30, ARRIVAL_NODES_MAX = 2000000, ARRIVAL_DEFAULT_MAX_PODS = 110 };
+/* A row that stands for several pods may not raise their total above this. */
+enum { ARRIVAL_COPIES_MAX = 10 * 1000 * 1000 };
 
 /* These two add the rows of a file to `a`. The nodes have to be added first. `file` is used in messages. */
 MUST_CHECK int csv_arrivals_read_nodes(struct arrivals *a, const char *file, struct str text,

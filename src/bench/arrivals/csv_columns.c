@@ -113,8 +113,29 @@ static const struct csv_meaning {
      .unit = 1,
      .spellings = " durations durationsec durationseconds "},
     {.name = "priority", .field = CSV_PRIORITY, .subjects = CSV_PODS, .spellings = " priority "},
+    {.name = "priority_class", .field = CSV_PRIORITY_CLASS, .subjects = CSV_PODS},
+    {.name = "namespace", .field = CSV_NAMESPACE, .subjects = CSV_PODS, .spellings = " namespace "},
+    {.name = "count", .field = CSV_COUNT, .subjects = CSV_PODS},
     {.name = "pods", .field = CSV_MAX_PODS, .subjects = CSV_NODES, .spellings = " pods maxpods "},
     {.name = "count", .field = CSV_COUNT, .subjects = CSV_NODES, .spellings = " count "},
+};
+
+/* The files of public traces whose headers do not say enough. A file is recognized by having all these columns. */
+enum { PUBLISHED_MAPPINGS_MAX = 3 };
+static const struct csv_published {
+    const char *title;
+    enum csv_subject subject;
+    const char *mappings[PUBLISHED_MAPPINGS_MAX];
+} csv_published[] = {
+    {.title = "Alibaba's trace of 2025",
+     .subject = CSV_PODS,
+     .mappings = {"name=instance_sn", "namespace=app_name", "memory_gib=memory_request"}},
+    {.title = "Alibaba's spot GPU trace of 2026",
+     .subject = CSV_PODS,
+     .mappings = {"namespace=organization", "count=worker_num", "priority_class=job_type"}},
+    {.title = "Alibaba's spot GPU trace of 2026",
+     .subject = CSV_NODES,
+     .mappings = {"name=node_name", "cpu=cpu_num", "gpu=gpu_capacity_num"}},
 };
 
 /* Fields without a parser are text. */
@@ -124,7 +145,7 @@ static csv_parser *const csv_parsers[CSV_FIELDS] = {
     [CSV_CREATED] = csv_parse_time,      [CSV_SCHEDULED] = csv_parse_time,
     [CSV_DELETED] = csv_parse_time,      [CSV_DURATION] = csv_parse_duration,
     [CSV_PRIORITY] = csv_parse_priority, [CSV_MAX_PODS] = csv_parse_whole,
-    [CSV_COUNT] = csv_parse_whole};
+    [CSV_COUNT] = csv_parse_whole,       [CSV_PRIORITY_CLASS] = csv_parse_priority_class};
 
 /* Writes the form in which a header is compared with the spellings, such as " cpumilli " for "CPU requests (milli)".
  * A percent sign stays, so that a utilization is not mistaken for an amount. */
@@ -152,13 +173,13 @@ static struct str csv_shown(struct str text)
 
 /* The state of matching one row against the meanings. */
 struct header_match {
-    struct csv_table *table;
+    struct csv_sheet *table;
     enum csv_subject subject;
     bool decided[CSV_FIELDS];
     size_t matches;
 };
 
-static bool column_is_used(const struct csv_table *t, size_t column)
+static bool column_is_used(const struct csv_sheet *t, size_t column)
 {
     for (size_t f = 0; f < CSV_FIELDS; f++)
         if (t->fields[f].meaning && t->fields[f].column == column) return true;
@@ -201,6 +222,16 @@ static int mappings_check(const struct option_list *mappings, enum csv_subject s
     return 0;
 }
 
+/* Returns the index of the field with this text, or row->count. */
+static size_t row_find(const struct csv *row, struct str header)
+{
+    size_t i = 0;
+    while (i < row->count &&
+           (row->fields[i].n != header.n || strncasecmp(row->fields[i].p, header.p, header.n) != 0))
+        i++;
+    return i;
+}
+
 static int header_apply_mapping(struct header_match *m, const char *mapping, struct error *err)
 {
     const struct csv *row = &m->table->csv;
@@ -208,21 +239,43 @@ static int header_apply_mapping(struct header_match *m, const char *mapping, str
     str_split(&header, '=', &name);
     const struct csv_meaning *meaning = meaning_named(name, m->subject);
     m->decided[meaning->field] = true;
-    for (size_t i = 0; header.n && i < row->count; i++) {
-        if (row->fields[i].n != header.n || strncasecmp(row->fields[i].p, header.p, header.n) != 0)
-            continue;
-        header_assign(m, meaning, i);
+    if (!header.n) return 0;
+    const size_t column = row_find(row, header);
+    if (column < row->count) {
+        header_assign(m, meaning, column);
         return 0;
     }
-    if (!header.n) return 0;
     return error_set(err, E_INVALID, "line %zu has no column '%.*s', which %s %.*s= names",
                      row->line, STR_ARGS(csv_shown(header)), mapping_option(m->subject),
                      STR_ARGS(name));
 }
 
+static const struct csv_published *row_published(const struct csv *row, enum csv_subject subject)
+{
+    for (const struct csv_published *p = csv_published; p < csv_published + COUNT_OF(csv_published);
+         p++) {
+        bool matches = p->subject == subject;
+        for (size_t i = 0; matches && i < PUBLISHED_MAPPINGS_MAX; i++)
+            matches = row_find(row, str_of(strchr(p->mappings[i], '=') + 1)) < row->count;
+        if (matches) return p;
+    }
+    return NULL;
+}
+
+/* The user's own mappings take precedence. */
+static void header_apply_published(struct header_match *m)
+{
+    const struct csv_published *p = row_published(&m->table->csv, m->subject);
+    for (size_t i = 0; p && i < PUBLISHED_MAPPINGS_MAX; i++) {
+        const struct str name = {p->mappings[i], strcspn(p->mappings[i], "=")};
+        if (!m->decided[meaning_named(name, m->subject)->field])
+            header_apply_mapping(m, p->mappings[i], NULL);
+    }
+}
+
 static int header_apply_spellings(struct header_match *m, bool fallbacks, struct error *err)
 {
-    const struct csv_table *t = m->table;
+    const struct csv_sheet *t = m->table;
     int rc = 0;
     for (size_t i = 0; i < t->csv.count; i++) {
         char key[HEADER_KEY_MAX];
@@ -250,7 +303,7 @@ static int header_apply_spellings(struct header_match *m, bool fallbacks, struct
 }
 
 /* Treats the current record as the header, and stores the number of columns that have a meaning in *matches. */
-static int header_try(struct csv_table *t, enum csv_subject subject,
+static int header_try(struct csv_sheet *t, enum csv_subject subject,
                       const struct option_list *mappings, size_t *matches, struct error *err)
 {
     struct header_match m = {.table = t, .subject = subject};
@@ -258,6 +311,7 @@ static int header_try(struct csv_table *t, enum csv_subject subject,
     memset(t->fields, 0, sizeof t->fields);
     for (size_t i = 0; i < mappings->count; i++)
         if (header_apply_mapping(&m, mappings->items[i], err)) rc = E_INVALID;
+    header_apply_published(&m);
     if (header_apply_spellings(&m, false, err)) rc = E_INVALID;
     if (header_apply_spellings(&m, true, err)) rc = E_INVALID;
     *matches = m.matches;
@@ -266,7 +320,7 @@ static int header_try(struct csv_table *t, enum csv_subject subject,
 
 /* Positions the reader on the header. Exports often have a title above it, so the header is the early record in which
  * the most columns have a meaning, under any of the usual delimiters. */
-static void header_find(struct csv_table *t, struct str text, enum csv_subject subject,
+static void header_find(struct csv_sheet *t, struct str text, enum csv_subject subject,
                         const struct option_list *mappings)
 {
     struct csv best = {.rest = text, .delimiter = ','};
@@ -285,7 +339,7 @@ static void header_find(struct csv_table *t, struct str text, enum csv_subject s
     t->csv = best;
 }
 
-static void header_note_unused(const struct csv_table *t, struct buf *notes)
+static void header_note_unused(const struct csv_sheet *t, struct buf *notes)
 {
     bool any = false;
     for (size_t i = 0; i < t->header_count; i++) {
@@ -297,11 +351,11 @@ static void header_note_unused(const struct csv_table *t, struct buf *notes)
     if (any) buf_putc(notes, '\n');
 }
 
-int csv_table_open(struct csv_table *t, struct str text, enum csv_subject subject,
+int csv_sheet_open(struct csv_sheet *t, struct str text, enum csv_subject subject,
                    const struct csv_options *options, struct buf *notes, struct error *err)
 {
     size_t matches;
-    *t = (struct csv_table){.time_unit_s = options->time_unit_s};
+    *t = (struct csv_sheet){.time_unit_s = options->time_unit_s};
     if (text.n && memchr(text.p, 0, text.n))
         return error_set(err, E_INVALID,
                          "this is not a text file; unpack it, or save it as CSV in UTF-8");
@@ -324,11 +378,13 @@ int csv_table_open(struct csv_table *t, struct str text, enum csv_subject subjec
     if (t->fields[CSV_DELETED].meaning) t->fields[CSV_DURATION].meaning = NULL;
     if (has_title)
         buf_printf(notes, "the lines above the header on line %zu are skipped\n", t->csv.line);
+    const struct csv_published *published = row_published(&t->csv, subject);
+    if (published) buf_printf(notes, "the columns are read as those of %s\n", published->title);
     header_note_unused(t, notes);
     return 0;
 }
 
-int csv_table_refuse(const struct csv_table *t, enum csv_field field, const char *problem,
+int csv_sheet_refuse(const struct csv_sheet *t, enum csv_field field, const char *problem,
                      struct error *err)
 {
     size_t column = t->fields[field].column;
@@ -338,7 +394,7 @@ int csv_table_refuse(const struct csv_table *t, enum csv_field field, const char
 }
 
 /* Empty fields at the end of a row or of the header do not count, because spreadsheets add them. */
-static int row_check_length(const struct csv_table *t, struct error *err)
+static int row_check_length(const struct csv_sheet *t, struct error *err)
 {
     size_t count = t->csv.count, named = t->header_count;
     while (count > t->header_count && !t->csv.fields[count - 1].n) count--;
@@ -350,7 +406,7 @@ static int row_check_length(const struct csv_table *t, struct error *err)
                                    : "put a field that contains the delimiter in quotes");
 }
 
-int csv_table_next(struct csv_table *t, struct error *err)
+int csv_sheet_next(struct csv_sheet *t, struct error *err)
 {
     int rc;
     do rc = csv_next(&t->csv, err);
@@ -366,12 +422,12 @@ int csv_table_next(struct csv_table *t, struct error *err)
         struct csv_cell cell = {t->texts[f], t->csv.delimiter,
                                 is_time && !meaning->unit ? t->time_unit_s : meaning->unit};
         const char *problem = csv_parsers[f] ? csv_parsers[f](cell, &t->numbers[f]) : NULL;
-        if (problem) rc = csv_table_refuse(t, f, problem, err);
+        if (problem) rc = csv_sheet_refuse(t, f, problem, err);
     }
     return rc;
 }
 
-void csv_table_free(struct csv_table *t)
+void csv_sheet_free(struct csv_sheet *t)
 {
     csv_free(&t->csv);
     mem_free(t->headers);

@@ -17,6 +17,8 @@ enum csv_field {
     CSV_DELETED,
     CSV_DURATION,
     CSV_PRIORITY,
+    CSV_PRIORITY_CLASS, /* A word that stands for a priority. */
+    CSV_NAMESPACE,
     CSV_MAX_PODS,
     CSV_COUNT,
     CSV_FIELDS
@@ -31,7 +33,7 @@ struct csv_options {
 };
 
 struct csv_meaning;
-struct csv_table {
+struct csv_sheet {
     struct csv csv;
     double time_unit_s;
     struct str *headers;
@@ -47,11 +49,11 @@ struct csv_table {
 
 /* Reads up to the header. It appends a line to `notes` for skipped lines and for unused columns. The caller frees the
  * table, even after an error. */
-int csv_table_open(struct csv_table *t, struct str text, enum csv_subject subject,
+int csv_sheet_open(struct csv_sheet *t, struct str text, enum csv_subject subject,
                    const struct csv_options *options, struct buf *notes, struct error *err);
 /* Reads the next row. Returns E_NOTFOUND at the end of the text. */
-int csv_table_next(struct csv_table *t, struct error *err);
+int csv_sheet_next(struct csv_sheet *t, struct error *err);
 /* Sets and returns an error about a cell of the current row, such as "line 7, column 2 (cpu): 'x' PROBLEM". */
-int csv_table_refuse(const struct csv_table *t, enum csv_field field, const char *problem,
+int csv_sheet_refuse(const struct csv_sheet *t, enum csv_field field, const char *problem,
                      struct error *err);
-void csv_table_free(struct csv_table *t);
+void csv_sheet_free(struct csv_sheet *t);

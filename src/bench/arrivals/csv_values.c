@@ -106,6 +106,22 @@ const char *csv_parse_priority(struct csv_cell cell, double *out)
                  "the column with --column priority=";
 }
 
+const char *csv_parse_priority_class(struct csv_cell cell, double *out)
+{
+    static const struct {
+        const char *word;
+        double priority;
+    } classes[] = {{"hp", 1000}, {"high", 1000}, {"lp", 0}, {"low", 0}, {"spot", 0}};
+    for (size_t i = 0; i < COUNT_OF(classes); i++) {
+        if (cell.text.n != strlen(classes[i].word) ||
+            strncasecmp(cell.text.p, classes[i].word, cell.text.n) != 0)
+            continue;
+        *out = classes[i].priority;
+        return NULL;
+    }
+    return "is not HP, high, LP, low or spot; skip the column with --column priority_class=";
+}
+
 const char *csv_parse_time(struct csv_cell cell, double *out)
 {
     char text[CELL_MAX];

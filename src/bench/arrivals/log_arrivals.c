@@ -91,8 +91,17 @@ static void log_count_gaps(struct log_follower *f, const struct object *pod, str
     f->gaps[GAP_SCHEDULER] += scheduler.n && !str_is(scheduler, "default-scheduler");
 }
 
+/* A new pod has a node either because its creator chose it, or because the scheduler placed it in the same write. Only
+ * the scheduler also sets the condition. */
+static bool log_node_is_given(const struct object *before, const struct object *pod, bool at_start)
+{
+    return pod->node &&
+           (before ? before->node != NULL
+                   : at_start || !status_condition_is_true(pod->status, "PodScheduled"));
+}
+
 static struct log_known *log_pod_arrives(struct log_follower *f, const struct object *pod,
-                                         bool at_start)
+                                         bool is_given, bool at_start)
 {
     struct arrivals *a = f->arrivals;
     mem_auto char *name = mem_printf("%s/%.*s", pod->id->ns, STR_ARGS(object_name(pod)));
@@ -102,11 +111,30 @@ static struct log_known *log_pod_arrives(struct log_follower *f, const struct ob
     map_put(&f->pods, &known->uid, sizeof known->uid, known);
     arrivals_add_event(a, (struct arrival_event){f->now_s, ARRIVAL_CREATE, known->index, NULL});
     log_count_gaps(f, pod, doc_path(pod->body, "spec"));
-    /* A new pod has a node either because its creator chose it, or because the scheduler placed it in the same write.
-     * Only the scheduler also sets the condition. */
-    if (at_start || !status_condition_is_true(pod->status, "PodScheduled"))
-        a->pods[known->index].given_node = log_node_index(f, pod->node);
+    if (is_given) a->pods[known->index].given_node = log_node_index(f, pod->node);
     a->pods[known->index].initial = at_start && pod->node;
+    return known;
+}
+
+static void log_pod_departs(struct log_follower *f, const struct log_known *known)
+{
+    map_del(&f->pods, &known->uid, sizeof known->uid);
+    f->arrivals->pods[known->index].deleted_s = f->now_s;
+    arrivals_add_event(f->arrivals,
+                       (struct arrival_event){f->now_s, ARRIVAL_DELETE, known->index, NULL});
+}
+
+static struct log_known *log_pod_follow_change(struct log_follower *f, struct log_known *known,
+                                               const struct object *after)
+{
+    const struct arrival_template *changed = log_template_of(f, after);
+    struct arrival_pod *pod = &f->arrivals->pods[known->index];
+    if (pod->recorded.from_s == ARRIVAL_NEVER) pod->template = changed;
+    if (pod->template == changed || pod->recorded.node == ARRIVAL_NO_NODE) return known;
+    pod->successor = (uint32_t)f->arrivals->pod_count;
+    log_pod_departs(f, known);
+    known = log_pod_arrives(f, after, true, false);
+    f->arrivals->pods[known->index].is_successor = true;
     return known;
 }
 
@@ -118,18 +146,19 @@ static void log_pod_changed(struct log_follower *f, const struct object *before,
     struct log_known *known = map_get(&f->pods, uid, sizeof *uid);
     struct arrivals *a = f->arrivals;
     if (!after || pod_is_finished(after)) {
-        if (!known) return;
-        map_del(&f->pods, uid, sizeof *uid);
-        a->pods[known->index].deleted_s = f->now_s;
-        arrivals_add_event(a, (struct arrival_event){f->now_s, ARRIVAL_DELETE, known->index, NULL});
+        if (known) log_pod_departs(f, known);
         return;
     }
+    if (known && a->is_exact && before && before->body != after->body)
+        known = log_pod_follow_change(f, known, after);
     if (!known) {
+        const bool is_given = log_node_is_given(before, after, at_start);
         struct mp spec = doc_path(after->body, "spec");
         bool erased = mp_get(spec, "containers").type != MP_ARRAY;
         f->gaps[GAP_ERASED] += erased && !before;
         if (erased || pod_is_gated(spec)) return;
-        known = log_pod_arrives(f, after, at_start);
+        if (a->is_exact && is_given && log_node_index(f, after->node) == ARRIVAL_NO_NODE) return;
+        known = log_pod_arrives(f, after, is_given, at_start);
     } else if (before && before->body != after->body && !known->resized &&
                !mp_same(doc_path(before->body, "spec"), doc_path(after->body, "spec"))) {
         const struct arrival_amounts *first = &a->pods[known->index].template->requests;
@@ -270,6 +299,8 @@ int log_arrivals_read(struct store *s, const char *since, const char *until, str
     f.world = replay_world(r);
     rc = log_read_period(&f, r, start, err);
     out->end_s = fmax(f.now_s, end_ms && f.start_ms ? (double)(end_ms - f.start_ms) / 1e3 : 0);
+    const struct kind *device_class = kind_by_key(STR("deviceclasses.resource.k8s.io"));
+    out->has_device_classes = device_class && world_count(f.world, device_class);
     out->has_recorded_times = out->has_recorded_nodes = true;
     for (size_t i = 0; i < GAP_COUNT; i++)
         if (f.gaps[i]) arrivals_note(out, "%" PRIu64 " pods %s", f.gaps[i], log_gap_notes[i]);

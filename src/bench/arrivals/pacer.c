@@ -1,40 +1,11 @@
-#include "bench/arrivals/pacer.h"
+#include "bench/arrivals/pacer_internal.h"
 
 #include "base/mem.h"
 
-/* The clock stops in vain at most this many times for one pod. */
-enum { PACER_MISSES_MAX = 3 };
+#include <assert.h>
 
-enum paced_phase { PACED_UNSENT, PACED_UNDECIDED, PACED_WAITING, PACED_BOUND, PACED_GONE };
-
-struct paced_pod {
-    uint32_t position; /* The index in `waiting`, in the phase PACED_WAITING. */
-    uint8_t phase, misses;
-    bool deleting;
-};
-
-struct paced_node {
-    const struct arrival_node_state *state; /* NULL until the node is created. */
-    __int128 requested[AMOUNT_COUNT];
-    bool writing, freed;
-};
-
-struct pacer {
-    const struct arrivals *arrivals;
-    size_t next,
-        preparation; /* The index of the next event, and the number of those that build the initial state. */
-    double now_s;
-    struct paced_pod *pods;
-    struct paced_node *nodes;
-    struct arrival_stay *stays;
-    uint32_t *waiting, *freed; /* The unschedulable pods, and the nodes that have gained space. */
-    size_t waiting_count, freed_count;
-    size_t undecided,
-        preemptors;     /* `preemptors` counts the undecided pods above the lowest priority. */
-    size_t releasing;   /* The number of deletions and node writes that have not taken effect. */
-    bool placing_given; /* The last creation named its node. */
-    int64_t lowest_priority;
-};
+/* A pod that is preempted more often is not created again, so that no scheduler can make a replay endless. */
+enum { PACER_RESTARTS_MAX = 100 };
 
 static bool event_is_preparation(const struct arrivals *a, const struct arrival_event *e)
 {
@@ -43,13 +14,26 @@ static bool event_is_preparation(const struct arrivals *a, const struct arrival_
     return e->type == ARRIVAL_CREATE && pod->initial && pod->given_node != ARRIVAL_NO_NODE;
 }
 
-struct pacer *pacer_new(const struct arrivals *a)
+/* At equal times, deletions come before creations, and otherwise the pods keep their order. */
+static int due_compare(const void *key, const struct tree_node *node)
 {
+    const struct arrival_event *a = key, *b = container_of(node, struct paced_pod, by_time)->due;
+    if (a->at_s != b->at_s) return a->at_s < b->at_s ? -1 : 1;
+    if (a->type != b->type) return a->type == ARRIVAL_DELETE ? -1 : 1;
+    return a->index < b->index ? -1 : a->index > b->index;
+}
+
+struct pacer *pacer_new(const struct arrivals *a, enum pacing pacing)
+{
+    assert(pacing != PACING_CONCURRENT || !a->runs_from_placement);
     struct pacer *p = mem_new(struct pacer);
     *p = (struct pacer){.arrivals = a,
+                        .pacing = pacing,
+                        .due.compare = due_compare,
                         .pods = mem_zalloc((a->pod_count + 1) * sizeof *p->pods),
                         .stays = mem_alloc((a->pod_count + 1) * sizeof *p->stays),
                         .waiting = mem_alloc((a->pod_count + 1) * sizeof *p->waiting),
+                        .unexamined = mem_alloc((a->pod_count + 1) * sizeof *p->unexamined),
                         .nodes = mem_zalloc((a->node_count + 1) * sizeof *p->nodes),
                         .freed = mem_alloc((a->node_count + 1) * sizeof *p->freed),
                         .lowest_priority = INT64_MAX};
@@ -58,6 +42,7 @@ struct pacer *pacer_new(const struct arrivals *a)
         p->stays[i] = ARRIVAL_UNPLACED;
         if (priority < p->lowest_priority) p->lowest_priority = priority;
     }
+    for (size_t i = 0; i < a->node_count; i++) list_init(&p->nodes[i].pods);
     while (p->preparation < a->event_count && event_is_preparation(a, &a->events[p->preparation]))
         p->preparation++;
     return p;
@@ -67,15 +52,25 @@ void pacer_free(struct pacer *p)
 {
     mem_free(p->pods);
     mem_free(p->stays);
+    mem_free(p->evictions);
     mem_free(p->waiting);
+    mem_free(p->unexamined);
     mem_free(p->nodes);
     mem_free(p->freed);
     mem_free(p);
 }
 
+/* Replaces the pod's next event. `event` may be NULL. */
+static void pacer_plan(struct pacer *p, struct paced_pod *pod, const struct arrival_event *event)
+{
+    if (pod->due) tree_remove(&p->due, &pod->by_time);
+    pod->due = event;
+    if (event) tree_insert(&p->due, event, &pod->by_time, event->index * 2654435761u);
+}
+
 /* --- what the cluster did --- */
 
-static void pacer_set_phase(struct pacer *p, uint32_t index, enum paced_phase phase)
+void pacer_set_phase(struct pacer *p, uint32_t index, enum paced_phase phase)
 {
     struct paced_pod *pod = &p->pods[index];
     bool preempts = p->arrivals->pods[index].template->priority > p->lowest_priority;
@@ -95,6 +90,7 @@ static void pacer_set_phase(struct pacer *p, uint32_t index, enum paced_phase ph
         pod->position = (uint32_t)p->waiting_count;
         p->waiting[p->waiting_count++] = index;
     }
+    p->has_given_up &= phase == PACED_WAITING;
 }
 
 static void pacer_count_requests(struct pacer *p, uint32_t pod, int sign)
@@ -102,104 +98,114 @@ static void pacer_count_requests(struct pacer *p, uint32_t pod, int sign)
     struct paced_node *node = &p->nodes[p->stays[pod].node];
     for (size_t i = 0; i < AMOUNT_COUNT; i++)
         node->requested[i] += (__int128)sign * p->arrivals->pods[pod].template->requests.of[i];
+    if (sign > 0)
+        list_push(&node->pods, &p->pods[pod].on_node);
+    else
+        list_remove(&p->pods[pod].on_node);
 }
 
 static void pacer_mark_freed(struct pacer *p, uint32_t node)
 {
     if (!p->nodes[node].freed) p->freed[p->freed_count++] = node;
     p->nodes[node].freed = true;
+    p->nodes[node].is_doubtful = false;
+    p->has_given_up = false;
 }
 
 void pacer_node_written(struct pacer *p, uint32_t node)
 {
     p->releasing -= p->nodes[node].writing;
     p->nodes[node].writing = false;
+    p->has_changed_node = p->next > p->preparation;
     pacer_mark_freed(p, node);
 }
 
-bool pacer_bound(struct pacer *p, uint32_t pod, uint32_t node)
+static double pacer_binding_time_s(const struct pacer *p, uint32_t pod)
 {
     const struct arrival_pod *traced = &p->arrivals->pods[pod];
-    enum paced_phase phase = p->pods[pod].phase;
-    if (phase != PACED_UNDECIDED && phase != PACED_WAITING) return false;
     /* Later creations may have advanced the clock, but they did not make an undecided pod wait. */
-    double at_s = phase == PACED_WAITING ? fmin(p->now_s, traced->deleted_s) : traced->created_s;
-    p->stays[pod] = (struct arrival_stay){at_s, ARRIVAL_NEVER, node};
-    pacer_count_requests(p, pod, 1);
-    pacer_set_phase(p, pod, PACED_BOUND);
+    if (p->pacing == PACING_CONCURRENT)
+        return p->pods[pod].phase == PACED_WAITING ? fmin(p->now_s, traced->deleted_s)
+                                                   : traced->created_s;
+    /* A pod that gets the space of another that ends at the same time has not run. */
+    const bool is_over = traced->deleted_s <= p->now_s && traced->created_s < traced->deleted_s;
+    return is_over ? ARRIVAL_NEVER : fmin(p->now_s, traced->deleted_s);
+}
+
+bool pacer_bound(struct pacer *p, uint32_t index, uint32_t node)
+{
+    struct paced_pod *pod = &p->pods[index];
+    if (pod->phase != PACED_UNDECIDED && pod->phase != PACED_WAITING) return false;
+    p->stays[index] = (struct arrival_stay){pacer_binding_time_s(p, index), ARRIVAL_NEVER, node};
+    const struct paced_node *target = &p->nodes[node];
+    if (target->state && !arrival_amounts_fit(&p->arrivals->pods[index].template->requests,
+                                              target->requested, &target->state->capacity))
+        p->ignored_pods = 0;
+    pacer_count_requests(p, index, 1);
+    pacer_set_phase(p, index, PACED_BOUND);
+    pod->end = (struct arrival_event){arrival_stay_end_s(p->arrivals, index, p->stays[index]),
+                                      ARRIVAL_DELETE, index, NULL};
+    if (p->arrivals->runs_from_placement && pod->end.at_s != ARRIVAL_NEVER)
+        pacer_plan(p, pod, &pod->end);
     return true;
 }
 
-void pacer_unschedulable(struct pacer *p, uint32_t pod)
+bool pacer_unschedulable(struct pacer *p, uint32_t pod)
 {
-    if (p->pods[pod].phase == PACED_UNDECIDED) pacer_set_phase(p, pod, PACED_WAITING);
+    p->ignored_pods = 0;
+    if (p->pods[pod].phase != PACED_UNDECIDED) return false;
+    pacer_set_phase(p, pod, PACED_WAITING);
+    return true;
+}
+
+bool pacer_is_queued(const struct pacer *p, uint32_t index)
+{
+    const struct paced_pod *pod = &p->pods[index];
+    return (pod->phase == PACED_UNDECIDED || pod->phase == PACED_WAITING) && !pod->deleting;
+}
+
+/* Queues a preempted pod again, as the controller of a Job would. Its earlier work is lost. */
+static void pacer_restart(struct pacer *p, uint32_t index)
+{
+    struct paced_pod *pod = &p->pods[index];
+    mem_grow(p->evictions, p->eviction_count, p->eviction_cap, 64);
+    p->evictions[p->eviction_count++] = (struct arrival_eviction){index, p->stays[index]};
+    p->stays[index] = ARRIVAL_UNPLACED;
+    pod->restarts++;
+    pod->restart = (struct arrival_event){p->now_s, ARRIVAL_CREATE, index, NULL};
+    pacer_plan(p, pod, &pod->restart);
 }
 
 void pacer_gone(struct pacer *p, uint32_t index)
 {
     struct paced_pod *pod = &p->pods[index];
     if (pod->phase == PACED_UNSENT || pod->phase == PACED_GONE) return;
-    if (pod->phase == PACED_BOUND) {
+    const bool was_bound = pod->phase == PACED_BOUND;
+    if (was_bound) {
         pacer_count_requests(p, index, -1);
         pacer_mark_freed(p, p->stays[index].node);
     }
-    if (!pod->deleting) p->stays[index].until_s = p->now_s;
+    const bool has_finished = pod->deleting || (pod->due && pod->due->at_s <= p->now_s);
+    if (!has_finished) p->stays[index].until_s = p->now_s;
     p->releasing -= pod->deleting;
     pacer_set_phase(p, index, PACED_GONE);
-}
-
-/* --- waiting pods that should be bound now --- */
-
-static bool pacer_may_fit(const struct pacer *p, uint32_t pod, const struct paced_node *node)
-{
-    const struct arrival_template *t = p->arrivals->pods[pod].template;
-    const struct arrival_node_state *state = node->state;
-    if (!state || state->cordoned || state->removed || p->pods[pod].misses >= PACER_MISSES_MAX)
-        return false;
-    for (size_t i = 0; i < AMOUNT_COUNT; i++)
-        if (t->requests.of[i] && node->requested[i] + t->requests.of[i] > state->capacity.of[i])
-            return false;
-    return !t->gpu_models || (state->gpu_model && strstr(t->gpu_models, state->gpu_model));
-}
-
-static bool pacer_is_certain(const struct pacer *p, uint32_t pod, const struct paced_node *node)
-{
-    return !p->arrivals->pods[pod].template->constrained && !node->state->taints.count;
-}
-
-/* Space only shrinks until a node is freed again, so a node on which no waiting pod fits is not checked twice. */
-static enum pacer_state pacer_expectation(struct pacer *p)
-{
-    for (; p->freed_count; p->freed_count--) {
-        struct paced_node *node = &p->nodes[p->freed[p->freed_count - 1]];
-        enum pacer_state state = PACER_READY;
-        for (size_t i = 0; i < p->waiting_count && state != PACER_EXPECTS; i++)
-            if (pacer_may_fit(p, p->waiting[i], node))
-                state = pacer_is_certain(p, p->waiting[i], node) ? PACER_EXPECTS : PACER_HOPES;
-        if (state != PACER_READY) return state;
-        node->freed = false;
-    }
-    return PACER_READY;
-}
-
-void pacer_give_up(struct pacer *p)
-{
-    for (size_t i = 0; i < p->waiting_count; i++) {
-        uint32_t pod = p->waiting[i];
-        size_t k = 0;
-        while (k < p->freed_count && !pacer_may_fit(p, pod, &p->nodes[p->freed[k]])) k++;
-        if (k < p->freed_count)
-            p->pods[pod].misses +=
-                pacer_is_certain(p, pod, &p->nodes[p->freed[k]]) ? PACER_MISSES_MAX : 1;
-    }
-    while (p->freed_count) p->nodes[p->freed[--p->freed_count]].freed = false;
+    pacer_plan(p, pod, NULL);
+    if (was_bound && !has_finished && p->arrivals->runs_from_placement &&
+        p->arrivals->pods[index].given_node == ARRIVAL_NO_NODE &&
+        pod->restarts < PACER_RESTARTS_MAX)
+        pacer_restart(p, index);
 }
 
 /* --- the next event --- */
 
 const struct arrival_event *pacer_peek(const struct pacer *p)
 {
-    return p->next < p->arrivals->event_count ? &p->arrivals->events[p->next] : NULL;
+    const struct arrival_event *traced =
+        p->next < p->arrivals->event_count ? &p->arrivals->events[p->next] : NULL;
+    const struct tree_node *first = pacer_is_preparing(p) ? NULL : tree_first(&p->due);
+    if (!first) return traced;
+    const struct arrival_event *due = container_of(first, struct paced_pod, by_time)->due;
+    return traced && traced->at_s < due->at_s ? traced : due;
 }
 
 bool pacer_is_preparing(const struct pacer *p)
@@ -207,37 +213,32 @@ bool pacer_is_preparing(const struct pacer *p)
     return p->next < p->preparation;
 }
 
-static enum pacer_state pacer_poll_creation(struct pacer *p, const struct arrival_event *e)
+void pacer_set_clock(struct pacer *p, double now_s)
 {
-    /* The scheduler has to know about a pod that bypasses it before it places the next one. The victims of a preemption
-     * have to be evicted at the time of their preemptor. */
-    bool given = p->arrivals->pods[e->index].given_node != ARRIVAL_NO_NODE;
-    if (p->releasing || (p->undecided && given != p->placing_given) ||
-        (p->preemptors && e->at_s > p->now_s))
-        return PACER_BLOCKED;
-    return pacer_expectation(p);
+    p->now_s = fmax(p->now_s, now_s);
 }
 
-enum pacer_state pacer_poll(struct pacer *p)
+static void pacer_take_creation(struct pacer *p, uint32_t index)
 {
-    const struct arrival_event *e = pacer_peek(p);
-    if (p->next == p->preparation && (p->releasing || p->undecided)) return PACER_BLOCKED;
-    if (e && e->type == ARRIVAL_CREATE) return pacer_poll_creation(p, e);
-    if (p->undecided || (e && e->type == ARRIVAL_NODE && p->nodes[e->index].writing))
-        return PACER_BLOCKED;
-    if (e && (!p->waiting_count || e->at_s == p->now_s)) return PACER_READY;
-    if (p->releasing) return PACER_BLOCKED;
-    enum pacer_state state = pacer_expectation(p);
-    return state == PACER_READY && !e ? PACER_DONE : state;
+    p->placing_given = p->arrivals->pods[index].given_node != ARRIVAL_NO_NODE;
+    pacer_set_phase(p, index, PACED_UNDECIDED);
+    p->pods[index].is_doubtful = false;
+    if (p->pacing == PACING_CONCURRENT || p->placing_given || p->pods[index].is_unexamined) return;
+    p->pods[index].is_unexamined = true;
+    p->unexamined[p->unexamined_count++] = index;
 }
 
 bool pacer_take(struct pacer *p)
 {
-    const struct arrival_event *e = &p->arrivals->events[p->next++];
-    p->now_s = e->at_s;
+    const struct arrival_event *e = pacer_peek(p);
+    if (e->type != ARRIVAL_NODE && e == p->pods[e->index].due)
+        pacer_plan(p, &p->pods[e->index], NULL);
+    else
+        p->next++;
+    pacer_set_clock(p, e->at_s);
+    p->created = e->type == ARRIVAL_CREATE ? &p->arrivals->pods[e->index] : NULL;
     if (e->type == ARRIVAL_CREATE) {
-        p->placing_given = p->arrivals->pods[e->index].given_node != ARRIVAL_NO_NODE;
-        pacer_set_phase(p, e->index, PACED_UNDECIDED);
+        pacer_take_creation(p, e->index);
         return true;
     }
     if (e->type == ARRIVAL_DELETE) {
@@ -258,7 +259,7 @@ size_t pacer_undecided(const struct pacer *p)
     return p->undecided;
 }
 
-const struct arrival_stay *pacer_stays(const struct pacer *p)
+struct arrival_outcome pacer_outcome(const struct pacer *p)
 {
-    return p->stays;
+    return (struct arrival_outcome){p->stays, p->evictions, p->eviction_count};
 }

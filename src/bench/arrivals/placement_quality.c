@@ -3,96 +3,116 @@
 #include "base/mem.h"
 #include "bench/measure/latencies.h"
 
-/* One change of the cluster. Changes at the same time are applied together, so their order matters only for the states
- * of a node. */
-struct quality_change {
-    double at_s;
-    size_t order;
-    uint32_t node;
-    int running, pending; /* Each is added to the number of such pods. */
-    const struct arrival_amounts *requests;
-    const struct arrival_node_state *state; /* The node's new state, or NULL if a pod changes. */
+/* Fragmentation is measured with the most frequent sizes of GPU pods, so that a change of a node has a fixed cost. */
+enum { GPU_SIZES_MAX = 256 };
+
+struct gpu_size {
+    struct arrival_amounts requests;
+    size_t pods;
 };
 
 struct quality_node {
     const struct arrival_node_state *state;
     int64_t pods;
+    __int128 requested[AMOUNT_COUNT];
+    double stranded_gpus;
 };
 
 struct quality_sweep {
-    struct quality_change *changes;
-    size_t count, cap;
+    const struct arrivals *arrivals;
     struct quality_node *nodes;
+    struct gpu_size *sizes;
+    size_t size_count;
     __int128 requested[AMOUNT_COUNT], capacity[AMOUNT_COUNT];
+    double stranded_gpus;
     int64_t nodes_in_use, pending;
 };
 
-static void sweep_add(struct quality_sweep *s, struct quality_change change)
+static int size_by_frequency(const void *left, const void *right)
 {
-    if (change.at_s == ARRIVAL_NEVER) return;
-    mem_grow(s->changes, s->count, s->cap, 256);
-    change.order = s->count;
-    s->changes[s->count++] = change;
+    const struct gpu_size *a = left, *b = right;
+    return a->pods != b->pods ? (a->pods > b->pods ? -1 : 1)
+                              : memcmp(&a->requests, &b->requests, sizeof a->requests);
 }
 
-static void sweep_add_pod(struct quality_sweep *s, const struct arrival_pod *pod,
-                          struct arrival_stay stay)
+static void sweep_find_sizes(struct quality_sweep *s)
 {
-    struct quality_change c = {.at_s = pod->created_s,
-                               .node = ARRIVAL_NO_NODE,
-                               .pending = 1,
-                               .requests = &pod->template->requests};
-    sweep_add(s, c);
-    c.pending = -1;
-    if (stay.from_s != ARRIVAL_NEVER) {
-        c.at_s = stay.from_s;
-        c.node = stay.node;
-        c.running = 1;
-        sweep_add(s, c);
-        c.pending = 0;
-        c.running = -1;
+    const struct arrivals *a = s->arrivals;
+    struct map known = {0};
+    s->sizes = mem_zalloc((a->templates.count + 1) * sizeof *s->sizes);
+    for (const struct arrival_pod *pod = a->pods; pod < a->pods + a->pod_count; pod++) {
+        const struct arrival_amounts *requests = &pod->template->requests;
+        if (!requests->of[AMOUNT_GPU] || pod->skipped) continue;
+        struct gpu_size *size = map_get(&known, requests, sizeof *requests);
+        if (!size) {
+            size = &s->sizes[s->size_count++];
+            size->requests = *requests;
+            map_put(&known, requests, sizeof *requests, size);
+        }
+        size->pods++;
     }
-    c.at_s = fmin(stay.until_s, pod->deleted_s);
-    sweep_add(s, c);
+    map_free(&known);
+    qsort(s->sizes, s->size_count, sizeof *s->sizes, size_by_frequency);
+    if (s->size_count > GPU_SIZES_MAX) s->size_count = GPU_SIZES_MAX;
 }
 
-static int change_compare(const void *left, const void *right)
+/* A pod that is too large for the empty node does not count, because no scheduler can change that. */
+static double sweep_stranded_gpus(const struct quality_sweep *s, const struct quality_node *node)
 {
-    const struct quality_change *a = left, *b = right;
-    if (a->at_s != b->at_s) return a->at_s < b->at_s ? -1 : 1;
-    return a->order < b->order ? -1 : a->order > b->order;
+    static const __int128 nothing[AMOUNT_COUNT];
+    size_t pods = 0, rejected = 0;
+    if (!node->state || !node->pods) return 0;
+    const struct arrival_amounts *capacity = &node->state->capacity;
+    const __int128 free_gpus = capacity->of[AMOUNT_GPU] - node->requested[AMOUNT_GPU];
+    for (size_t i = 0; free_gpus > 0 && i < s->size_count; i++) {
+        if (!arrival_amounts_fit(&s->sizes[i].requests, nothing, capacity)) continue;
+        pods += s->sizes[i].pods;
+        if (!arrival_amounts_fit(&s->sizes[i].requests, node->requested, capacity))
+            rejected += s->sizes[i].pods;
+    }
+    return pods ? (double)free_gpus * (double)rejected / (double)pods : 0;
 }
 
 /* Adds the node to the totals, or subtracts it. A removed node counts until its last pod has left. */
 static void sweep_count_node(struct quality_sweep *s, const struct quality_node *node, int sign)
 {
     s->nodes_in_use += node->pods > 0 ? sign : 0;
+    s->stranded_gpus += sign * node->stranded_gpus;
     if (!node->state || (node->state->removed && !node->pods)) return;
     for (size_t i = 0; i < AMOUNT_COUNT; i++)
         s->capacity[i] += (__int128)sign * node->state->capacity.of[i];
 }
 
-static void sweep_apply(struct quality_sweep *s, const struct quality_change *c)
+static void sweep_apply(struct quality_sweep *s, const struct timeline_change *c)
 {
+    struct quality_node *node = c->node == ARRIVAL_NO_NODE ? NULL : &s->nodes[c->node];
     s->pending += c->pending;
-    for (size_t i = 0; c->running && i < AMOUNT_COUNT; i++)
-        s->requested[i] += (__int128)c->running * c->requests->of[i];
-    if (c->node == ARRIVAL_NO_NODE) return;
-    struct quality_node *node = &s->nodes[c->node];
+    for (size_t i = 0; c->running && i < AMOUNT_COUNT; i++) {
+        const __int128 more =
+            (__int128)c->running * s->arrivals->pods[c->pod].template->requests.of[i];
+        s->requested[i] += more;
+        if (node) node->requested[i] += more;
+    }
+    if (!node) return;
     sweep_count_node(s, node, -1);
     node->pods += c->running;
     if (c->state) node->state = c->state;
+    node->stranded_gpus = sweep_stranded_gpus(s, node);
     sweep_count_node(s, node, 1);
 }
 
 static double sweep_gauge(const struct quality_sweep *s, size_t gauge)
 {
-    static const size_t amounts[] = {
-        [GAUGE_CPU] = AMOUNT_CPU, [GAUGE_MEMORY] = AMOUNT_MEMORY, [GAUGE_GPU] = AMOUNT_GPU};
+    static const size_t amounts[] = {[GAUGE_CPU] = AMOUNT_CPU,
+                                     [GAUGE_MEMORY] = AMOUNT_MEMORY,
+                                     [GAUGE_GPU] = AMOUNT_GPU,
+                                     [GAUGE_FRAGMENTATION] = AMOUNT_GPU};
     if (gauge == GAUGE_NODES) return (double)s->nodes_in_use;
     if (gauge == GAUGE_PENDING) return (double)s->pending;
     size_t i = amounts[gauge];
-    return s->capacity[i] ? 100 * (double)s->requested[i] / (double)s->capacity[i] : 0;
+    double part =
+        gauge == GAUGE_FRAGMENTATION ? fmax(s->stranded_gpus, 0) : (double)s->requested[i];
+    return s->capacity[i] ? 100 * part / (double)s->capacity[i] : 0;
 }
 
 /* Accounts for a gauge that has this value from `from` until `to`. Both are fractions of the trace's length. */
@@ -106,13 +126,15 @@ static void gauge_hold(struct quality_gauge *g, double value, double from, doubl
         g->xy[2 * i + 1] += value * (fmin(to, (double)i + 1) - fmax(from, (double)i));
 }
 
-static void sweep_run(struct quality_sweep *s, double end_s, struct placement_quality *q)
+/* Changes at the same time are applied together. */
+static void sweep_run(struct quality_sweep *s, const struct timeline *t,
+                      struct placement_quality *q)
 {
-    if (s->count) qsort(s->changes, s->count, sizeof *s->changes, change_compare);
-    for (size_t i = 0; i < s->count && s->changes[i].at_s <= end_s; i++) {
-        double now_s = s->changes[i].at_s;
-        double next_s = i + 1 < s->count ? s->changes[i + 1].at_s : ARRIVAL_NEVER;
-        sweep_apply(s, &s->changes[i]);
+    const double end_s = t->end_s;
+    for (size_t i = 0; i < t->count; i++) {
+        double now_s = t->changes[i].at_s;
+        double next_s = i + 1 < t->count ? t->changes[i + 1].at_s : ARRIVAL_NEVER;
+        sweep_apply(s, &t->changes[i]);
         if (next_s == now_s) continue;
         q->has_gpus |= s->capacity[AMOUNT_GPU] > 0;
         q->gpus_peak = fmax(q->gpus_peak, (double)s->requested[AMOUNT_GPU]);
@@ -130,44 +152,53 @@ static void sweep_run(struct quality_sweep *s, double end_s, struct placement_qu
     }
 }
 
-static void quality_set_waits(struct placement_quality *q, double *waits, size_t n)
+void quality_times_of(double *values_s, size_t count, struct quality_times *out)
 {
-    if (!n) return;
-    bench_sort(waits, n);
-    q->wait_p50_s = waits[(n * 50 - 1) / 100];
-    q->wait_p90_s = waits[(n * 90 - 1) / 100];
-    q->wait_p99_s = waits[(n * 99 - 1) / 100];
-    q->wait_max_s = waits[n - 1];
+    *out = (struct quality_times){.count = count};
+    if (!count) return;
+    bench_sort(values_s, count);
+    for (size_t i = 0; i < count; i++) out->mean_s += values_s[i];
+    out->mean_s /= (double)count;
+    for (size_t k = 0; k < COUNT_OF(out->percentiles_s); k++)
+        out->percentiles_s[k] = values_s[k ? (count * k - 1) / 100 : 0];
 }
 
-void placement_quality_of(const struct arrivals *a, const struct arrival_stay *stays,
-                          struct placement_quality *out)
+static void quality_count_pods(const struct timeline *t, struct placement_quality *q)
 {
-    struct quality_sweep s = {.nodes = mem_zalloc((a->node_count + 1) * sizeof *s.nodes)};
+    const struct arrivals *a = t->arrivals;
     mem_auto double *waits = mem_alloc((a->pod_count + 1) * sizeof *waits);
-    size_t waited = 0;
+    mem_auto double *completions = mem_alloc((a->pod_count + 1) * sizeof *completions);
+    size_t waited = 0, finished = 0;
+    double first_s = ARRIVAL_NEVER, last_s = 0;
+    for (size_t i = 0; i < a->pod_count; i++) {
+        const struct pod_result *r = &t->pods[i];
+        if (!r->exists) continue;
+        q->pods++;
+        first_s = fmin(first_s, a->pods[i].created_s);
+        q->placed += r->wait_s != ARRIVAL_NEVER;
+        q->expired += r->wait_s == ARRIVAL_NEVER && a->pods[i].deleted_s != ARRIVAL_NEVER;
+        q->evicted += r->evictions;
+        if (quality_counts_wait(t, i)) q->delayed += (waits[waited++] = r->wait_s) > 1;
+        if (!pod_result_is_finished(r)) continue;
+        completions[finished++] = r->end_s - a->pods[i].created_s;
+        last_s = fmax(last_s, r->end_s);
+    }
+    q->makespan_s = finished ? last_s - first_s : 0;
+    q->unplaced = q->pods - q->placed;
+    quality_times_of(waits, waited, &q->waits);
+    quality_times_of(completions, finished, &q->completions);
+}
+
+void placement_quality_of(const struct timeline *t, struct placement_quality *out)
+{
+    const struct arrivals *a = t->arrivals;
+    struct quality_sweep s = {.arrivals = a,
+                              .nodes = mem_zalloc((a->node_count + 1) * sizeof *s.nodes)};
     *out = (struct placement_quality){0};
     for (size_t i = 0; i < a->node_count; i++) out->nodes += !a->nodes[i].skipped;
-    for (size_t i = 0; i < a->event_count; i++) {
-        const struct arrival_event *e = &a->events[i];
-        if (e->type == ARRIVAL_NODE)
-            sweep_add(
-                &s, (struct quality_change){.at_s = e->at_s, .node = e->index, .state = e->state});
-        if (e->type != ARRIVAL_CREATE) continue;
-        const struct arrival_pod *pod = &a->pods[e->index];
-        struct arrival_stay stay = stays ? stays[e->index] : pod->recorded;
-        sweep_add_pod(&s, pod, stay);
-        out->pods++;
-        if (stay.from_s == ARRIVAL_NEVER) continue;
-        out->placed++;
-        out->evicted += stay.until_s != ARRIVAL_NEVER;
-        if (pod->initial && stay.from_s == 0) continue;
-        waits[waited] = stay.from_s - pod->created_s;
-        out->delayed += waits[waited++] > 1;
-    }
-    out->unplaced = out->pods - out->placed;
-    quality_set_waits(out, waits, waited);
-    sweep_run(&s, a->end_s, out);
-    mem_free(s.changes);
+    quality_count_pods(t, out);
+    sweep_find_sizes(&s);
+    sweep_run(&s, t, out);
+    mem_free(s.sizes);
     mem_free(s.nodes);
 }

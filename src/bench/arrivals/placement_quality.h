@@ -1,11 +1,19 @@
 /* Computes how well pods were placed, from when and where each of them ran. This code does no I/O. */
 #pragma once
 
-#include "bench/arrivals/arrivals.h"
+#include "bench/arrivals/timeline.h"
 
-/* The first three gauges are the requested percentage of the nodes' allocatable amount. The others count the nodes that
- * have at least one pod, and the pods that wait for a node. */
-enum { GAUGE_CPU, GAUGE_MEMORY, GAUGE_GPU, GAUGE_NODES, GAUGE_PENDING, GAUGE_COUNT };
+enum {
+    /* These three are the requested percentage of the nodes' allocatable amount. */
+    GAUGE_CPU,
+    GAUGE_MEMORY,
+    GAUGE_GPU,
+    /* The percentage of all GPUs that are free, but on a node that has no room for a random GPU pod of the trace. */
+    GAUGE_FRAGMENTATION,
+    GAUGE_NODES,   /* The nodes that have at least one pod. */
+    GAUGE_PENDING, /* The pods that wait for a node. */
+    GAUGE_COUNT
+};
 enum { GAUGE_INTERVALS = 200 };
 
 struct quality_gauge {
@@ -14,18 +22,34 @@ struct quality_gauge {
     double xy[2 * (GAUGE_INTERVALS + 1)];
 };
 
+/* A distribution of durations. It is all zeros if there are none. */
+struct quality_times {
+    uint64_t count;
+    double mean_s, percentiles_s[101];
+};
+/* Sorts the values. */
+void quality_times_of(double *values_s, size_t count, struct quality_times *out);
+
 struct placement_quality {
     uint64_t nodes, pods, placed, unplaced;
-    uint64_t evicted; /* The pods that lost their node before their time, normally by preemption. */
+    uint64_t evicted; /* How often a pod lost its node before its time, normally by preemption. */
     uint64_t delayed; /* The placed pods that waited for more than a second. */
-    /* The waiting time of the placed pods, excluding those that were running from the start. */
-    double wait_p50_s, wait_p90_s, wait_p99_s, wait_max_s;
+    uint64_t expired; /* The pods that were deleted while they waited. */
+    struct quality_times
+        waits; /* Of the placed pods, except those that were running from the start. */
+    struct quality_times completions; /* From the arrival until the end of each finished pod. */
+    double makespan_s;
     bool has_gpus;
     double gpus_peak; /* The largest number of GPUs that placed pods had at one time. */
     struct quality_gauge gauges[GAUGE_COUNT];
     size_t points; /* The number of pairs in each gauge. */
 };
 
-/* `stays` has one element for each pod. If it is NULL, the recorded stays of the trace are used. */
-void placement_quality_of(const struct arrivals *a, const struct arrival_stay *stays,
-                          struct placement_quality *out);
+void placement_quality_of(const struct timeline *t, struct placement_quality *out);
+/* Returns whether the pod counts towards the waiting times. */
+static inline bool quality_counts_wait(const struct timeline *t, size_t pod)
+{
+    const struct pod_result *r = &t->pods[pod];
+    return r->exists && r->wait_s != ARRIVAL_NEVER &&
+           !(t->arrivals->pods[pod].initial && !r->wait_s);
+}

@@ -1,6 +1,7 @@
 #include "bench/measure/comparison.h"
 
 #include "base/mem.h"
+#include "base/printable.h"
 #include "bench/measure/latencies.h"
 #include "proto/codec/json.h"
 
@@ -10,6 +11,12 @@
 static double result_number(struct mp value)
 {
     return value.type == MP_DOUBLE ? value.d : (double)mp_i64(value, 0);
+}
+
+static bool result_is_number(struct mp value)
+{
+    return value.type != MP_STR && value.type != MP_BOOL && value.type != MP_ARRAY &&
+           value.type != MP_MAP;
 }
 
 struct summary summary_of(const struct mp *results, size_t rounds, struct str name)
@@ -79,9 +86,7 @@ void comparison_table(const struct mp *here, const struct mp *there, size_t roun
     buf_puts(out, json ? "{" : "");
     bool first = true;
     for (struct mp_iter it = mp_items(here[0]); mp_iter_next(&it);) {
-        if (it.value.type == MP_STR || it.value.type == MP_BOOL || it.value.type == MP_ARRAY ||
-            it.value.type == MP_MAP)
-            continue;
+        if (!result_is_number(it.value)) continue;
         struct summary a = summary_of(here, rounds, it.key), b = summary_of(there, rounds, it.key);
         if (json) {
             buf_printf(out, "%s\"%.*s\":{\"here\":", first ? "" : ",", STR_ARGS(it.key));
@@ -114,4 +119,90 @@ int comparison_print(const struct buf *results, size_t rounds, bool json, struct
     comparison_table(maps, maps + rounds, rounds, json, &text);
     fputs(text.data, stdout);
     return 0;
+}
+
+/* --- any number of sides --- */
+
+static struct summary summary_of_array(struct mp rounds, struct str name)
+{
+    mem_auto struct mp *maps = mem_alloc((rounds.count + 1ULL) * sizeof *maps);
+    size_t count = 0;
+    for (struct mp_iter it = mp_items(rounds); mp_iter_next(&it);) maps[count++] = it.value;
+    return summary_of(maps, count, name);
+}
+
+void comparison_add_ranges(struct mp rounds, struct record_list *out)
+{
+    for (struct mp_iter it = mp_items(mp_at(rounds, 0)); mp_iter_next(&it);) {
+        if (!result_is_number(it.value)) continue;
+        const struct summary s = summary_of_array(rounds, it.key);
+        record_list_add_pair(out, it.key,
+                             FIELD_ARRAY(NULL, FIELD_DOUBLE(NULL, s.min),
+                                         FIELD_DOUBLE(NULL, s.median), FIELD_DOUBLE(NULL, s.max)));
+    }
+}
+
+struct result_names {
+    struct str *items;
+    size_t count, cap;
+};
+
+/* Adds the names that are new, each after the one that precedes it in the map. */
+static void result_names_merge(struct result_names *names, struct mp results)
+{
+    size_t after = 0;
+    for (struct mp_iter it = mp_items(results); mp_iter_next(&it);) {
+        size_t at = 0;
+        if (!result_is_number(it.value)) continue;
+        while (at < names->count && !str_eq(names->items[at], it.key)) at++;
+        if (at == names->count) {
+            mem_grow(names->items, names->count, names->cap, 32);
+            at = after;
+            memmove(names->items + at + 1, names->items + at,
+                    (names->count++ - at) * sizeof *names->items);
+            names->items[at] = it.key;
+        }
+        after = at + 1;
+    }
+}
+
+enum { HEADING_ROWS = 2 };
+
+/* The column without a side has the names. */
+static void put_cell(const struct compared_side *side, const struct result_names *names, size_t row,
+                     struct buf *out)
+{
+    if (row < HEADING_ROWS) {
+        printable_put(str_of(!side ? (row ? "Result" : "")
+                             : row ? side->verdict
+                                   : side->title),
+                      out);
+        return;
+    }
+    const struct str name = names->items[row - HEADING_ROWS];
+    const struct summary s = side ? summary_of_array(side->rounds, name) : (struct summary){0};
+    if (!s.known) printable_put(side ? STR("-") : name, out);
+    if (s.known) buf_printf(out, "%.12g", s.median);
+    if (s.min < s.max) buf_printf(out, " (%.12g to %.12g)", s.min, s.max);
+}
+
+void comparison_put_columns(const struct compared_side *sides, size_t count, struct buf *out)
+{
+    struct result_names names = {0};
+    for (size_t i = 0; i < count; i++) result_names_merge(&names, mp_at(sides[i].rounds, 0));
+    const size_t columns = count + 1, cell_count = (HEADING_ROWS + names.count) * columns;
+    mem_auto struct buf *cells = mem_zalloc(cell_count * sizeof *cells);
+    mem_auto int *widths = mem_zalloc(columns * sizeof *widths);
+    for (size_t i = 0; i < cell_count; i++) {
+        const size_t column = i % columns;
+        put_cell(column ? &sides[column - 1] : NULL, &names, i / columns, &cells[i]);
+        if (widths[column] < (int)cells[i].len) widths[column] = (int)cells[i].len;
+    }
+    for (size_t i = 0; i < cell_count; i++) {
+        const size_t column = i % columns;
+        buf_printf(out, "%*s%s", column ? widths[column] + 2 : -widths[0],
+                   str_not_null(cells[i].data), column == count ? "\n" : "");
+        buf_free(&cells[i]);
+    }
+    mem_free(names.items);
 }

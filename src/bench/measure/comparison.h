@@ -3,7 +3,7 @@
 
 #include "base/buf.h"
 #include "base/error.h"
-#include "proto/codec/mp.h"
+#include "proto/record/record.h"
 
 #include <stdbool.h>
 
@@ -25,3 +25,12 @@ void comparison_table(const struct mp *here, const struct mp *there, size_t roun
                       struct buf *out);
 /* Prints the table for results in JSON. `results` has the rounds of the first side, and then those of the second. */
 int comparison_print(const struct buf *results, size_t rounds, bool json, struct error *err);
+
+struct compared_side {
+    const char *title, *verdict;
+    struct mp rounds; /* An array with a map of results for each round. */
+};
+/* Appends a table with a column for each side, and a row with the median and range of each numeric result. */
+void comparison_put_columns(const struct compared_side *sides, size_t count, struct buf *out);
+/* Adds a pair for each numeric result of the rounds, whose value is an array of the lowest, median and highest. */
+void comparison_add_ranges(struct mp rounds, struct record_list *out);

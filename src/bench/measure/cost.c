@@ -82,6 +82,56 @@ double process_cpu_s(pid_t pid)
     return pid && !clock_getcpuclockid(pid, &clock) ? (double)clock_read_us(clock) / 1e6 : 0;
 }
 
+/* Returns the text after the name in a `stat` file, which begins with the state, or NULL. */
+static const char *stat_read(pid_t pid, pid_t thread, struct buf *text)
+{
+    mem_auto char *path = mem_printf("/proc/%d/task/%d/stat", (int)pid, (int)thread);
+    const char *name_end =
+        files_read_all(path, text, NULL) || !text->len ? NULL : strrchr(text->data, ')');
+    return name_end && name_end[1] ? name_end + 2 : NULL;
+}
+
+static double stat_children_cpu_s(const char *fields)
+{
+    enum { CHILDREN_USER_FIELD = 13 };
+    char *at = (char *)fields + 1;
+    double ticks = 0;
+    for (int i = 1; i <= CHILDREN_USER_FIELD + 1; i++) {
+        const double value = strtod(at, &at);
+        if (i >= CHILDREN_USER_FIELD) ticks += value;
+    }
+    return ticks / (double)sysconf(_SC_CLK_TCK);
+}
+
+static void process_add_tree(pid_t pid, struct process_usage *total)
+{
+    mem_auto char *path = mem_printf("/proc/%d/task", (int)pid);
+    DIR *threads = opendir(path);
+    total->cpu_s += process_cpu_s(pid);
+    total->peak_mb += process_peak_mb(pid);
+    for (const struct dirent *entry; threads && (entry = readdir(threads));) {
+        buf_auto struct buf text = BUF_INIT, children = BUF_INIT;
+        const pid_t thread = (pid_t)atoi(entry->d_name);
+        const char *fields = thread ? stat_read(pid, thread, &text) : NULL;
+        if (!fields) continue;
+        total->is_runnable |= *fields == 'R' || *fields == 'D';
+        if (thread == pid) total->cpu_s += stat_children_cpu_s(fields);
+        mem_auto char *list = mem_printf("%s/%d/children", path, (int)thread);
+        uint64_t child;
+        if (files_read_all(list, &children, NULL)) continue;
+        for (struct str rest = buf_str(&children), word; str_split(&rest, ' ', &word);)
+            if (str_to_u64(word, &child)) process_add_tree((pid_t)child, total);
+    }
+    if (threads) closedir(threads);
+}
+
+struct process_usage process_tree_usage(pid_t pid)
+{
+    struct process_usage total = {0};
+    process_add_tree(pid, &total);
+    return total;
+}
+
 static bool add_named(struct control_plane *p, struct str name)
 {
     size_t before = p->count;

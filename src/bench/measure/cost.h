@@ -24,6 +24,14 @@ void process_peak_reset(pid_t pid);
 double process_written_kb(pid_t pid);
 double device_written_kb(const char *path);
 
+struct process_usage {
+    double cpu_s;     /* This includes children that have ended and were waited for. */
+    double peak_mb;   /* The sum of the peak resident memory of each process that still exists. */
+    bool is_runnable; /* Some thread is running, or waits for a CPU or for the disk. */
+};
+/* Returns the total of a process and its descendants. */
+struct process_usage process_tree_usage(pid_t pid);
+
 /* The maximum number of control plane processes that are measured. */
 enum { CONTROL_PLANE_MAX = 64 };
 struct control_plane {

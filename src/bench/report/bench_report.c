@@ -18,7 +18,7 @@
 
 struct bench_report {
     char *path;
-    struct buf command;
+    struct buf command, setup;
     struct record_list runs;
 };
 
@@ -51,16 +51,30 @@ int bench_report_open(const char *path, const char *command, struct bench_report
     return 0;
 }
 
-void bench_report_add(struct bench_report *report, struct record_field run)
+void bench_report_add(struct bench_report *report, const char *name, const char *side,
+                      struct record_field figures, const struct record_list *series)
 {
-    if (report) record_list_add(&report->runs, run);
+    buf_auto struct buf shown_name = BUF_INIT, shown_side = BUF_INIT;
+    if (!report) return;
+    printable_put(str_of(name), &shown_name);
+    printable_put(str_of(side), &shown_side);
+    figures.name = "figures";
+    record_list_add(&report->runs,
+                    RECORD(FIELD_TEXT("name", &shown_name), FIELD_TEXT("side", &shown_side),
+                           figures, FIELD_MAP("series", FIELD_PAIRS(series))));
+}
+
+void bench_report_describe(struct bench_report *report, struct mp setup)
+{
+    if (report) mp_put(&report->setup, setup);
 }
 
 /* Writes in place instead of renaming, so that the path may be a symbolic link or a device. */
 static int report_write(struct bench_report *report, struct error *err)
 {
     buf_auto struct buf page = BUF_INIT;
-    report_page(buf_str(&report->command), record_list_end(&report->runs), &page);
+    report_page(buf_str(&report->command), mp_read_buf(&report->setup),
+                record_list_end(&report->runs), &page);
     FILE *file = fopen(report->path, "we");
     if (!file) return files_errno(err, "write", report->path);
     bool written = fwrite(page.data, 1, page.len, file) == page.len;
@@ -73,6 +87,7 @@ int bench_report_close(struct bench_report *report, struct error *err)
     int rc = report->runs.count ? report_write(report, err) : 0;
     record_list_free(&report->runs);
     buf_free(&report->command);
+    buf_free(&report->setup);
     mem_free(report->path);
     mem_free(report);
     return rc;
@@ -87,11 +102,11 @@ enum { PROGRESS_TERMINAL_AFTER_MS = 2000, PROGRESS_TERMINAL_MS = 500, PROGRESS_P
 
 struct bench_recorder {
     struct bench_report *report;
-    struct buf name, side; /* Both are escaped for display. */
+    char *name, *side;
+    struct buf shown_name;
     uint64_t pods, start_us;
     atomic_uint_least64_t created, bound;
     struct pod_timeline *timeline; /* NULL if there is no report. */
-    struct record_list series;
     pthread_t thread;
     pthread_mutex_t lock;
     pthread_cond_t wake;
@@ -110,7 +125,7 @@ static void progress_print(const struct bench_recorder *r, uint64_t bound, doubl
     buf_printf(&line, "  %.0f s: %" PRIu64 " created, %" PRIu64, recorder_elapsed_s(r),
                (uint64_t)r->created, bound);
     if (r->pods) buf_printf(&line, " of %" PRIu64, r->pods);
-    buf_printf(&line, " bound, now %.0f/s (%.*s)", per_s, STR_ARGS(buf_str(&r->name)));
+    buf_printf(&line, " bound, now %.0f/s (%.*s)", per_s, STR_ARGS(buf_str(&r->shown_name)));
     if (!terminal) {
         fprintf(stderr, "%s\n", line.data);
         return;
@@ -153,8 +168,9 @@ struct bench_recorder *bench_recorder_start(struct bench_report *report, const c
     struct bench_recorder *r = mem_new(struct bench_recorder);
     r->report = report;
     r->pods = pods;
-    printable_put(str_of(name), &r->name);
-    printable_put(str_of(side), &r->side);
+    r->name = mem_strdup(name);
+    r->side = mem_strdup(str_not_null(side));
+    printable_put(str_of(name), &r->shown_name);
     if (report) r->timeline = mem_new(struct pod_timeline);
     pthread_mutex_init(&r->lock, NULL);
     pthread_cond_init(&r->wake, NULL);
@@ -175,10 +191,9 @@ void bench_recorder_bound(struct bench_recorder *r, double waited_s)
     if (r->timeline) pod_timeline_bound(r->timeline, recorder_elapsed_s(r), waited_s);
 }
 
-void bench_recorder_series(struct bench_recorder *r, const char *key, const double *xy,
-                           size_t points)
+void bench_recorder_add_series(struct bench_recorder *r, struct record_list *series)
 {
-    report_series_add(&r->series, key, xy, points);
+    if (r->timeline) pod_timeline_series(r->timeline, series);
 }
 
 void bench_recorder_finish(struct bench_recorder *r, struct record_field figures)
@@ -188,18 +203,16 @@ void bench_recorder_finish(struct bench_recorder *r, struct record_field figures
     pthread_cond_signal(&r->wake);
     pthread_mutex_unlock(&r->lock);
     if (r->has_thread) pthread_join(r->thread, NULL);
-    if (r->timeline && figures.type != RECORD_ABSENT) {
-        pod_timeline_series(r->timeline, &r->series);
-        figures.name = "figures";
-        bench_report_add(r->report,
-                         RECORD(FIELD_TEXT("name", &r->name), FIELD_TEXT("side", &r->side), figures,
-                                FIELD_MAP("series", FIELD_PAIRS(&r->series))));
+    if (figures.type != RECORD_ABSENT) {
+        record_list_auto struct record_list series = {0};
+        bench_recorder_add_series(r, &series);
+        bench_report_add(r->report, r->name, r->side, figures, &series);
     }
     pthread_cond_destroy(&r->wake);
     pthread_mutex_destroy(&r->lock);
-    record_list_free(&r->series);
-    buf_free(&r->name);
-    buf_free(&r->side);
+    buf_free(&r->shown_name);
+    mem_free(r->name);
+    mem_free(r->side);
     mem_free(r->timeline);
     mem_free(r);
 }

@@ -21,7 +21,10 @@ struct bench_report;
 int bench_report_open(const char *path, const char *command, struct bench_report **out,
                       struct error *err);
 /* Adds a run in the format that report_page.h describes. Most callers use a recorder instead. */
-void bench_report_add(struct bench_report *report, struct record_field run);
+void bench_report_add(struct bench_report *report, const char *name, const char *side,
+                      struct record_field figures, const struct record_list *series);
+/* Shows a map that says how to repeat the runs. */
+void bench_report_describe(struct bench_report *report, struct mp setup);
 /* Writes the file if there is at least one run, and frees the report. */
 int bench_report_close(struct bench_report *report, struct error *err);
 
@@ -34,9 +37,8 @@ struct bench_recorder *bench_recorder_start(struct bench_report *report, const c
 /* These two record that a pod was created or bound just now. `waited_s` is the time since its creation. */
 void bench_recorder_created(struct bench_recorder *r);
 void bench_recorder_bound(struct bench_recorder *r, double waited_s);
-/* Adds one of the optional series of report_page.h, such as "cpu". `xy` holds `points` pairs of x and y. */
-void bench_recorder_series(struct bench_recorder *r, const char *key, const double *xy,
-                           size_t points);
+/* Adds the series of throughput and latency so far, for a caller that adds the run itself. */
+void bench_recorder_add_series(struct bench_recorder *r, struct record_list *series);
 /* Ends the progress output, adds the run to the report, and frees the recorder. `figures` is a RECORD whose fields
  * become the rows of the summary table. Pass FIELD_NONE to leave a failed run out of the report. */
 void bench_recorder_finish(struct bench_recorder *r, struct record_field figures);

@@ -3,11 +3,12 @@
 #include "base/mem.h"
 #include "bench/report/report_plot.h"
 #include "proto/codec/json.h"
+#include "proto/codec/yaml_write.h"
 
 #include <math.h>
 #include <stdio.h>
 
-enum { REPORT_COLORS = 4 };
+enum { REPORT_COLORS = 9 };
 
 static const char report_head[] =
     "<!DOCTYPE html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n"
@@ -16,9 +17,11 @@ static const char report_head[] =
     "'unsafe-inline'\">\n"
     "<title>Logship benchmark report</title>\n<style>\n"
     ":root{color-scheme:light dark;--page:#fff;--text:#1b1f24;--dim:#57606a;--grid:#dde1e6;"
-    "--c0:#0969da;--c1:#c85200;--c2:#1a7f37;--c3:#8250df}\n"
+    "--c0:#0969da;--c1:#c85200;--c2:#1a7f37;--c3:#8250df;--c4:#cf222e;--c5:#0b7f85;"
+    "--c6:#8a6d00;--c7:#bf3989;--c8:#57606a}\n"
     "@media(prefers-color-scheme:dark){:root{--page:#14171c;--text:#e6edf3;--dim:#a3adb8;"
-    "--grid:#333a44;--c0:#58a6ff;--c1:#ffa657;--c2:#56d364;--c3:#d2a8ff}}\n"
+    "--grid:#333a44;--c0:#58a6ff;--c1:#ffa657;--c2:#56d364;--c3:#d2a8ff;"
+    "--c4:#ff7b72;--c5:#56d4dd;--c6:#e3c341;--c7:#ff9bce;--c8:#a3adb8}}\n"
     "body{font:15px/1.5 system-ui,sans-serif;max-width:1100px;margin:0 auto;padding:1em;"
     "background:var(--page);color:var(--text)}\n"
     "h2,code{overflow-wrap:anywhere}h2{margin-top:1.6em}code,small{color:var(--dim)}\n"
@@ -27,12 +30,14 @@ static const char report_head[] =
     "tbody th{text-align:left;font-weight:400;padding-left:0}\n"
     ".plots{display:grid;grid-template-columns:repeat(auto-fill,minmax(min(420px,100%),1fr));"
     "gap:1.5em;margin-top:1.5em}\n"
-    "figure{margin:0}figcaption span{margin-right:1em}\n"
+    "figure{margin:0}figcaption span{margin-right:1em;display:inline-block}\n"
     "text{font-size:12px;fill:var(--dim);text-anchor:middle}.y{text-anchor:end}\n"
     ".grid{stroke:var(--grid)}.dashed{stroke-dasharray:5 4;opacity:.75}\n"
     ".line{fill:none;stroke:currentColor;stroke-width:1.8;stroke-linejoin:round}\n"
     ".dot{stroke-width:7;stroke-linecap:round}\n"
     ".c0{color:var(--c0)}.c1{color:var(--c1)}.c2{color:var(--c2)}.c3{color:var(--c3)}\n"
+    ".c4{color:var(--c4)}.c5{color:var(--c5)}.c6{color:var(--c6)}.c7{color:var(--c7)}"
+    ".c8{color:var(--c8)}pre{white-space:pre-wrap;overflow-wrap:anywhere}\n"
     "</style>\n<h1>Logship benchmark report</h1>\n";
 /* json_write escapes "<", so no text in the data can end this element. */
 static const char report_data_start[] = "<script type=\"application/json\" id=\"runs\">";
@@ -61,6 +66,14 @@ static const struct report_figure {
      .solid = "distribution",
      .x = {"Time from creation to binding", PLOT_LATENCY},
      .y = {"Bound pods within this time", PLOT_PERCENT}},
+    {.title = "Waiting time",
+     .solid = "waits",
+     .x = {"Time in the queue", PLOT_LATENCY},
+     .y = {"Placed pods within this time", PLOT_PERCENT}},
+    {.title = "Completion time",
+     .solid = "completions",
+     .x = {"Time from arrival to end", PLOT_LATENCY},
+     .y = {"Finished pods within this time", PLOT_PERCENT}},
     {.title = "CPU utilization",
      .solid = "cpu",
      .x = {TRACE_TIME},
@@ -73,6 +86,10 @@ static const struct report_figure {
      .solid = "gpu",
      .x = {TRACE_TIME},
      .y = {"Requested", PLOT_PERCENT}},
+    {.title = "GPU fragmentation",
+     .solid = "fragmentation",
+     .x = {TRACE_TIME},
+     .y = {"Free but unusable (% of GPUs)", PLOT_COUNT}},
     {.title = "Nodes in use", .solid = "nodes", .x = {TRACE_TIME}, .y = {"Nodes", PLOT_COUNT}},
     {.title = "Waiting pods", .solid = "pending", .x = {TRACE_TIME}, .y = {"Pods", PLOT_COUNT}},
 };
@@ -217,7 +234,16 @@ static size_t report_read_runs(struct mp runs, struct report_run *all)
     return count;
 }
 
-void report_page(struct str command, struct mp runs, struct buf *out)
+static void report_put_setup(struct mp setup, struct buf *out)
+{
+    buf_auto struct buf text = BUF_INIT;
+    if (setup.type != MP_MAP || yaml_write(setup, &text)) return;
+    buf_puts(out, "<details><summary>Versions, options and inputs</summary><pre>");
+    report_put_text(buf_str(&text), out);
+    buf_puts(out, "</pre></details>\n");
+}
+
+void report_page(struct str command, struct mp setup, struct mp runs, struct buf *out)
 {
     mem_auto struct report_run *all = mem_alloc((runs.count + 1ULL) * sizeof *all);
     mem_auto struct report_run *same = mem_alloc((runs.count + 1ULL) * sizeof *same);
@@ -226,6 +252,7 @@ void report_page(struct str command, struct mp runs, struct buf *out)
     buf_puts(out, "<p><code>");
     report_put_text(command, out);
     buf_puts(out, "</code></p>\n");
+    report_put_setup(setup, out);
     while (left) {
         struct report_section section = {.runs = same};
         struct str name = all[0].name;

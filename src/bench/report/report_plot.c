@@ -69,7 +69,8 @@ static void plot_put_label(const struct plot_range *r, double value, struct buf 
 {
     if (r->scale == PLOT_LATENCY) {
         size_t unit = value >= 0 ? 3 : value >= -3 ? 4 : 5;
-        buf_printf(out, "%g %s", pow(10, value) / plot_units[unit].seconds, plot_units[unit].name);
+        buf_printf(out, "%.10g %s", pow(10, value) / plot_units[unit].seconds,
+                   plot_units[unit].name);
     } else if (r->scale == PLOT_TIME) {
         size_t unit = plot_unit_of(r->most);
         buf_printf(out, "%g %s", value / plot_units[unit].seconds, plot_units[unit].name);

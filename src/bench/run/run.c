@@ -45,6 +45,21 @@ static int run_sleep_step(struct run *r, const struct plan_step *step)
     return api_pause(&r->api, (double)step->duration_ns / 1e9);
 }
 
+/* Waits until the scheduler has finished the work of its start, so that no measurement includes that. */
+static int run_start_scheduler(struct run *r)
+{
+    static const double period_s = 0.25, idle_cpu_s = 0.025;
+    if (r->cluster->scheduler_log) return 0;
+    int rc = test_cluster_start_scheduler(r->cluster, &r->api.err);
+    for (int i = 0; !rc && r->cluster->scheduler && i * period_s < r->options->stall_s / 10; i++) {
+        const double before_s = test_cluster_scheduler_usage(r->cluster).cpu_s;
+        rc = api_pause(&r->api, period_s);
+        const struct process_usage after = test_cluster_scheduler_usage(r->cluster);
+        if (after.cpu_s - before_s < idle_cpu_s && !after.is_runnable) break;
+    }
+    return rc;
+}
+
 static int run_steps(struct run *r)
 {
     /* createNamespaces has no function, because all namespaces are created before the first step. */
@@ -69,7 +84,11 @@ static int run_steps(struct run *r)
     run_start_node_jobs(r);
     for (size_t i = 0; i < plan->step_count; i++) {
         const struct plan_step *step = &plan->steps[i];
-        int rc = functions[step->opcode] ? functions[step->opcode](r, step) : 0;
+        /* A scheduler finds the first nodes when it starts, as in a real cluster. */
+        int rc = step->opcode == STEP_CREATE_NODES || !functions[step->opcode]
+                     ? 0
+                     : run_start_scheduler(r);
+        if (!rc && functions[step->opcode]) rc = functions[step->opcode](r, step);
         if (rc)
             return error_wrap(&r->api.err, rc, "step %zu (%s)", step->number, step->opcode_name);
     }
@@ -99,6 +118,7 @@ void run_workload(const struct loaded_workload *w, const struct run_options *opt
                     .cluster = cluster,
                     .side = side,
                     .result = out,
+                    .adaptation.scheduler = cluster->choice->scheduler.name,
                     .arena = arena_new()};
     api_open(&r.api, test_cluster_api_options(cluster));
     r.tracker = (struct pod_tracker){.api = &r.api, .events = &events, .ctx = &r};

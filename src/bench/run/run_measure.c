@@ -131,10 +131,12 @@ struct measured_results {
 static void put_measurement(struct run *r, struct measurement *m, const struct measured_results *x)
 {
     const struct plan_threshold *threshold = &r->workload->plan.threshold;
-    double pods = (double)m->count, cpu_us = (x->after.cpu_s - m->before.cpu_s) * 1e6 / pods;
+    double pods = (double)m->count;
     double memory_kb = (x->after.memory_mb - m->before.memory_mb) * 1024 / pods;
     double disk_kb = (x->after.disk_mb - m->before.disk_mb) * 1024 / pods;
-    bool local = r->cluster->control_plane.count;
+    double scheduler_us = (x->after.scheduler.cpu_s - m->before.scheduler.cpu_s) * 1e6 / pods;
+    double cpu_us = (x->after.cpu_s - m->before.cpu_s) * 1e6 / pods + scheduler_us;
+    bool local = r->cluster->control_plane.count, is_outside = r->cluster->scheduler;
     bool met =
         threshold->is_maximum ? x->compared < threshold->value : x->compared > threshold->value;
     record_list_add(
@@ -157,14 +159,20 @@ static void put_measurement(struct run *r, struct measurement *m, const struct m
                FIELD_IF(local, FIELD_DOUBLE("memory_kb_per_pod", round(memory_kb * 100) / 100)),
                FIELD_IF(x->after.disk_mb - m->before.disk_mb >= DISK_GROWTH_LEAST_MB,
                         FIELD_DOUBLE("disk_kb_per_pod", round(disk_kb * 100) / 100)),
+               FIELD_IF(is_outside, FIELD_ROUNDED("scheduler_cpu_us_per_pod", scheduler_us)),
+               FIELD_IF(is_outside, FIELD_ROUNDED("scheduler_peak_mb", x->after.scheduler.peak_mb)),
                FIELD_ROUNDED("client_cpu_us_per_pod", x->client_us)));
     bench_recorder_finish(
         m->recorder,
-        RECORD(FIELD_UINT("Pods", m->count), FIELD_ROUNDED("Pods per second", x->per_s),
-               FIELD_IF(threshold->value > 0, FIELD_ROUNDED("Threshold", threshold->value)),
-               FIELD_ROUNDED("Median latency (ms)", x->waited.p50_ms),
-               FIELD_ROUNDED("99th percentile of latency (ms)", x->waited.p99_ms),
-               FIELD_IF(local, FIELD_ROUNDED("CPU time per pod (us)", cpu_us))));
+        RECORD(
+            FIELD_UINT("Pods", m->count), FIELD_ROUNDED("Pods per second", x->per_s),
+            FIELD_IF(threshold->value > 0, FIELD_ROUNDED("Threshold", threshold->value)),
+            FIELD_ROUNDED("Median latency (ms)", x->waited.p50_ms),
+            FIELD_ROUNDED("99th percentile of latency (ms)", x->waited.p99_ms),
+            FIELD_IF(local, FIELD_ROUNDED("CPU time per pod (us)", cpu_us)),
+            FIELD_IF(is_outside, FIELD_ROUNDED("Scheduler's CPU time per pod (us)", scheduler_us)),
+            FIELD_IF(is_outside,
+                     FIELD_ROUNDED("Scheduler's peak memory (MiB)", x->after.scheduler.peak_mb))));
     m->recorder = NULL;
 }
 

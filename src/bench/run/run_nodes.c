@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "bench/run/leftovers.h"
+#include "bench/run/stand_ins.h"
 #include "kube/admission/nodes/node_restriction.h"
 #include "proto/codec/json.h"
 
@@ -23,7 +24,6 @@ enum { NODE_CREATE, NODE_UNTAINT, NODE_DRIVERS };
 
 static void create_node_next(struct api_task *t)
 {
-    static const char not_ready[] = "node.kubernetes.io/not-ready";
     struct run *r = t->job->owner;
     const struct plan_step *step = t->job->subject;
     buf_auto struct buf object = BUF_INIT;
@@ -35,8 +35,7 @@ static void create_node_next(struct api_task *t)
         char *name = arena_text(r->arena, buf_str(&t->name));
         run_keep_node_alive(r, name);
         if (step->runs_pods) map_put(&r->kubelet_nodes, name, t->name.len, name);
-        /* Admission taints a new node until a controller sees that it is ready, and a cluster may have none. */
-        if (!t->response.n || !strstr(t->response.p, not_ready))
+        if (!stand_in_sees_unready_node(t))
             t->stage++;
         else if (run_object(r, step, 0, t->index, 0, &object))
             api_request(t, "PATCH", 0,
@@ -61,8 +60,7 @@ struct node_registration {
 
 static bool is_registered(const struct api_task *t)
 {
-    return t->status == 200 && t->response.n &&
-           !strstr(t->response.p, "node.kubernetes.io/not-ready");
+    return t->status == 200 && t->response.n && !stand_in_sees_unready_node(t);
 }
 
 static void await_node_next(struct api_task *t)
@@ -155,11 +153,7 @@ static void heartbeat_next(struct api_task *t)
     buf_auto struct buf lease = BUF_INIT;
     run_record_creation(t);
     if (t->stage > 1 || (t->stage && t->status != 404)) return;
-    record_write(&lease, RECORD(FIELD_TEXT("apiVersion", "coordination.k8s.io/v1"),
-                                FIELD_TEXT("kind", "Lease"),
-                                FIELD_MAP("spec", FIELD_TEXT("holderIdentity", beat->node),
-                                          FIELD_INT("leaseDurationSeconds", 40),
-                                          FIELD_TIME_US("renewTime", clock_wall_us()))));
+    stand_in_put_lease(beat->node, &lease);
     if (t->stage) {
         buf_puts(&t->name, beat->node);
         run_create(t, &lease, "kube-node-lease", TOLERATE_CONFLICT);

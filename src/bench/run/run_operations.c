@@ -291,19 +291,17 @@ static void put_operation_results(const struct operations *o, const struct opera
     if (!r->options->report) return;
     mem_auto char *title = mem_printf("%s: %s", r->workload->plan.workload->name, step->name);
     bench_report_add(
-        r->options->report,
-        RECORD(
-            FIELD_TEXT("name", title), FIELD_TEXT("side", str_not_null(r->side)),
-            FIELD_MAP("figures", FIELD_IF(step->count, FIELD_UINT("Operations", o->finished)),
-                      FIELD_MEASURED("Operations per second", per_s),
-                      FIELD_IF(local && step->count,
-                               FIELD_ROUNDED("CPU time per operation (us)", cpu_us)),
-                      FIELD_IF(x->samples,
-                               FIELD_GROUP(FIELD_UINT("Fixed rate per second", step->per_s),
-                                           FIELD_BOOL("Rate sustained", x->sustained),
-                                           FIELD_MEASURED("Median latency (ms)", x->latency.p50_ms),
-                                           FIELD_MEASURED("99th percentile of latency (ms)",
-                                                          x->latency.p99_ms))))));
+        r->options->report, title, str_not_null(r->side),
+        RECORD(FIELD_IF(step->count, FIELD_UINT("Operations", o->finished)),
+               FIELD_MEASURED("Operations per second", per_s),
+               FIELD_IF(local && step->count, FIELD_ROUNDED("CPU time per operation (us)", cpu_us)),
+               FIELD_IF(x->samples,
+                        FIELD_GROUP(
+                            FIELD_UINT("Fixed rate per second", step->per_s),
+                            FIELD_BOOL("Rate sustained", x->sustained),
+                            FIELD_MEASURED("Median latency (ms)", x->latency.p50_ms),
+                            FIELD_MEASURED("99th percentile of latency (ms)", x->latency.p99_ms)))),
+        &(struct record_list){0});
 }
 
 /* Returns false, with a note, if the step needs a flush counter that this cluster lacks. Latencies without the delay

@@ -1,6 +1,8 @@
 /* Prepares a run, and finds what the cluster cannot do before any time is spent on nodes and pods. */
 #include "bench/run/run_internal.h"
 
+#include "bench/run/stand_ins.h"
+
 #include "bench/servers/children.h"
 #include "bench/workload/workload_fields.h"
 #include "proto/scalar/names.h"
@@ -51,7 +53,6 @@ static void check_namespace_next(struct api_task *t)
             ns->name);
 }
 
-/* The ServiceAccount is created here because a cluster may have no controller for that, or a slow one. */
 static void create_namespace_next(struct api_task *t)
 {
     struct run *r = t->job->owner;
@@ -69,9 +70,7 @@ static void create_namespace_next(struct api_task *t)
         /* Somebody else has created it since the check, so the cleanup must leave it alone. */
         if (t->status == 409 && !t->retries)
             ((struct tracked_namespace *)r->namespaces.items[t->index])->removed = true;
-        api_request(t, "POST", TOLERATE_CONFLICT,
-                    RECORD(FIELD_MAP("metadata", FIELD_TEXT("name", "default"))),
-                    "/api/v1/namespaces/%s/serviceaccounts", ns->name);
+        stand_in_create_account(t, ns->name);
     }
 }
 

@@ -55,14 +55,20 @@ int child_start(const char *program, const char *const *argv, const char *log,
     return rc;
 }
 
-static int child_failure(const char *name, const char *log, struct error *err)
+static struct str log_last_line(const char *log, struct buf *text)
+{
+    struct str last = STR("it printed nothing"), line;
+    if (files_read_all(log, text, NULL)) last = STR("its output cannot be read");
+    for (struct str rest = buf_str(text); text_line(&rest, &line);)
+        if (line.n) last = line;
+    return last;
+}
+
+void child_put_last_words(const char *log, struct buf *out)
 {
     buf_auto struct buf text = BUF_INIT;
-    struct str last = STR("it printed nothing"), line;
-    if (files_read_all(log, &text, NULL)) last = STR("its output cannot be read");
-    for (struct str rest = buf_str(&text); text_line(&rest, &line);)
-        if (line.n) last = line;
-    return error_set(err, E_IO, "%s failed: %.*s", name, STR_ARGS(last));
+    const struct str last = log_last_line(log, &text);
+    buf_printf(out, "%s%.*s", text.len ? "its last output was: " : "", STR_ARGS(last));
 }
 
 int child_run(const char *program, const char *const *argv, const char *log,
@@ -72,21 +78,31 @@ int child_run(const char *program, const char *const *argv, const char *log,
     int status = -1, rc = child_start(program, argv, log, counter, &pid, err);
     if (rc) return rc;
     waitpid(pid, &status, 0);
-    mem_auto char *name = mem_printf("'%s %s'", argv[0], argv[1]);
-    return status ? child_failure(name, log, err) : 0;
+    if (!status) return 0;
+    buf_auto struct buf text = BUF_INIT;
+    const struct str last = log_last_line(log, &text);
+    return error_set(err, E_IO, "'%s %s' failed: %.*s", argv[0], argv[1], STR_ARGS(last));
 }
 
 int child_check(pid_t *pid, const char *name, const char *log, struct error *err)
 {
-    if (!*pid || waitpid(*pid, NULL, WNOHANG) == 0) return 0;
+    siginfo_t end = {0};
+    buf_auto struct buf words = BUF_INIT;
+    if (!*pid || (!waitid(P_PID, (id_t)*pid, &end, WEXITED | WNOHANG | WNOWAIT) && !end.si_pid))
+        return 0;
+    child_kill(*pid);
     *pid = 0;
-    return child_failure(name, log, err);
+    child_put_last_words(log, &words);
+    return error_set(err, E_IO, "%s %s %d; %s", name,
+                     end.si_code == CLD_EXITED ? "exited with status" : "was killed by signal",
+                     end.si_status, words.data);
 }
 
 void child_kill(pid_t pid)
 {
     if (!pid) return;
     kill(pid, SIGKILL);
+    kill(-pid, SIGKILL);
     waitpid(pid, NULL, 0);
 }
 

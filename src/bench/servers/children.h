@@ -22,9 +22,11 @@ int child_run(const char *program, const char *const *argv, const char *log,
               struct flush_counter *counter, struct error *err);
 /* Runs the program argv[0] like child_run, and appends its output to `out`. */
 MUST_CHECK int child_capture(const char *const *argv, struct buf *out, struct error *err);
-/* Returns an error like that of child_run if the program has exited, and then sets *pid to 0. */
+/* Appends a clause with the last line of a program's output. */
+void child_put_last_words(const char *log, struct buf *out);
+/* Returns an error if the program has exited. It then kills the rest of its process group, and sets *pid to 0. */
 int child_check(pid_t *pid, const char *name, const char *log, struct error *err);
-/* Kills the program and waits for it, unless `pid` is 0. */
+/* Kills the program with its process group and waits for it, unless `pid` is 0. */
 void child_kill(pid_t pid);
 bool child_is_on_path(const char *program);
 /* Appends the first line that the program prints for --version. */

@@ -2,6 +2,7 @@
 #include "bench/servers/test_cluster.h"
 
 #include "base/mem.h"
+#include "bench/servers/children.h"
 
 #include <stdio.h>
 #include <unistd.h>
@@ -69,6 +70,10 @@ const char *cluster_choices_contradiction(const struct cluster_choice *sides, si
     const struct cluster_choice *first = &sides[0];
     bool external = first->source == CLUSTER_IN_KUBECONFIG, starts = false;
     for (size_t i = 0; i < count; i++) starts |= sides[i].source == CLUSTER_NEW_LOGSHIP;
+    if (first->scheduler.text && (first->source != CLUSTER_NEW_LOGSHIP ||
+                                  passed_options_get(&first->passed, "scoring-strategy")))
+        return "--scheduler starts its own clusters, so it cannot be used with --dir, --kubeconfig "
+               "or --scoring-strategy; write --scheduler logship:STRATEGY";
     if (external && first->dir) return "--dir and --kubeconfig cannot be used together";
     if (first->processes && !external) return "--processes requires --kubeconfig";
     if ((first->program && first->source != CLUSTER_NEW_LOGSHIP) ||
@@ -77,4 +82,21 @@ const char *cluster_choices_contradiction(const struct cluster_choice *sides, si
                "benchmark "
                "starts";
     return NULL;
+}
+
+void cluster_choices_describe(const struct cluster_choice *sides, size_t count, const char *command,
+                              struct record_field more, struct buf *out)
+{
+    record_list_auto struct record_list schedulers = {0};
+    buf_auto struct buf version = BUF_INIT;
+    child_put_version(cluster_choice_program(sides), &version);
+    for (size_t i = 0; i < count && sides[i].scheduler.text; i++) {
+        buf_auto struct buf one = BUF_INIT;
+        scheduler_choice_describe(&sides[i].scheduler, cluster_choice_program(&sides[i]), &one);
+        record_list_add(&schedulers,
+                        RECORD(FIELD_TEXT("name", sides[i].title), FIELD_ITEMS_OF(&one)));
+    }
+    record_write(out, RECORD(FIELD_TEXT("command", command), FIELD_TEXT("logship", &version),
+                             FIELD_IF(schedulers.count, FIELD_UINT("seed", sides->scheduler.seed)),
+                             OMIT_EMPTY(FIELD_LIST("schedulers", &schedulers)), more));
 }

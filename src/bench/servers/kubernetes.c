@@ -7,6 +7,7 @@
 #include "client/polling.h"
 #include "client/session.h"
 #include "net/tls/pki.h"
+#include "proto/codec/json.h"
 
 #include <netinet/in.h>
 #include <sodium.h>
@@ -124,31 +125,58 @@ bool kubernetes_has_strategy(const char *name)
            !strcmp(name, "RequestedToCapacityRatio");
 }
 
-/* With this file, kube-scheduler ignores the flags for its connection. */
+void kubernetes_put_scheduler_config(struct kubernetes_scoring scoring, struct buf *out)
+{
+    const struct record_field resources = FIELD_ARRAY(
+        "resources", RECORD(FIELD_TEXT("name", "cpu"), FIELD_INT("weight", 1)),
+        RECORD(FIELD_TEXT("name", "memory"), FIELD_INT("weight", 1)),
+        RECORD(FIELD_TEXT("name", "nvidia.com/gpu"), FIELD_INT("weight", scoring.gpu_weight)));
+    const struct record_field shape =
+        FIELD_MAP("requestedToCapacityRatio",
+                  FIELD_ARRAY("shape", RECORD(FIELD_INT("utilization", 0), FIELD_INT("score", 0)),
+                              RECORD(FIELD_INT("utilization", 100), FIELD_INT("score", 10))));
+    const struct record_field fit = RECORD(
+        FIELD_TEXT("name", "NodeResourcesFit"),
+        FIELD_MAP("args",
+                  FIELD_MAP("scoringStrategy", FIELD_TEXT("type", scoring.strategy), resources,
+                            FIELD_IF(str_is(str_of(scoring.strategy), "RequestedToCapacityRatio"),
+                                     shape))));
+    record_write(
+        out, RECORD(FIELD_TEXT("apiVersion", "kubescheduler.config.k8s.io/v1"),
+                    FIELD_TEXT("kind", "KubeSchedulerConfiguration"),
+                    FIELD_IF(scoring.strategy,
+                             FIELD_GROUP(FIELD_INT("percentageOfNodesToScore", 100),
+                                         FIELD_ARRAY("profiles",
+                                                     RECORD(FIELD_ARRAY("pluginConfig", fit)))))));
+}
+
+/* With a configuration file, kube-scheduler ignores the flags for its connection. */
+int kubernetes_write_scheduler_config(struct mp config, const char *kubeconfig, const char *path,
+                                      struct error *err)
+{
+    enum { UNLIMITED_PER_S = 100000 };
+    const struct mp connection = mp_get(config, "clientConnection");
+    const bool has_limit =
+        mp_get(connection, "qps").type != MP_END || mp_get(connection, "burst").type != MP_END;
+    buf_auto struct buf packed = BUF_INIT, json = BUF_INIT;
+    record_write(
+        &packed,
+        FIELD_EDIT(NULL, config,
+                   FIELD_EDIT("clientConnection", connection, FIELD_TEXT("kubeconfig", kubeconfig),
+                              FIELD_IF(!has_limit, FIELD_INT("qps", UNLIMITED_PER_S)),
+                              FIELD_IF(!has_limit, FIELD_INT("burst", UNLIMITED_PER_S))),
+                   FIELD_MAP("leaderElection", FIELD_BOOL("leaderElect", false))));
+    json_write(mp_read_buf(&packed), &json);
+    return files_replace(path, json.data, json.len, 0600, false, err);
+}
+
 static int write_scheduler_config(const struct kubernetes *k, struct error *err)
 {
-    static const char shape[] = "requestedToCapacityRatio: {shape: [{utilization: 0, score: 0}, "
-                                "{utilization: 100, score: 10}]}";
-    mem_auto char *path = mem_printf("%s/scheduler.yaml", k->dir);
-    mem_auto char *config =
-        mem_printf("apiVersion: kubescheduler.config.k8s.io/v1\n"
-                   "kind: KubeSchedulerConfiguration\n"
-                   "clientConnection: {kubeconfig: '%s/kubeconfig', qps: 100000, burst: 100000}\n"
-                   "percentageOfNodesToScore: 100\n"
-                   "profiles:\n"
-                   "- pluginConfig:\n"
-                   "  - name: NodeResourcesFit\n"
-                   "    args:\n"
-                   "      scoringStrategy:\n"
-                   "        type: %s\n"
-                   "        resources:\n"
-                   "        - {name: cpu, weight: 1}\n"
-                   "        - {name: memory, weight: 1}\n"
-                   "        - {name: nvidia.com/gpu, weight: %u}\n"
-                   "        %s\n",
-                   k->dir, k->scoring.strategy, k->scoring.gpu_weight,
-                   !strcmp(k->scoring.strategy, "RequestedToCapacityRatio") ? shape : "");
-    return files_replace(path, config, strlen(config), 0600, false, err);
+    mem_auto char *path = mem_printf("%s/scheduler.yaml", k->dir),
+                  *kubeconfig = mem_printf("%s/kubeconfig", k->dir);
+    buf_auto struct buf config = BUF_INIT;
+    kubernetes_put_scheduler_config(k->scoring, &config);
+    return kubernetes_write_scheduler_config(mp_read_buf(&config), kubeconfig, path, err);
 }
 
 /* Appends a flag with its placeholder, if it has one, filled in. */

@@ -25,6 +25,12 @@ struct kubernetes_scoring {
     unsigned gpu_weight; /* CPU and memory have the weight 1. */
 };
 bool kubernetes_has_strategy(const char *name);
+/* Appends a KubeSchedulerConfiguration as msgpack. With a strategy, it scores all nodes. */
+void kubernetes_put_scheduler_config(struct kubernetes_scoring scoring, struct buf *out);
+/* Writes a configuration to a file, with this kubeconfig, without leader election, and without a limit on the rate of
+ * requests unless it sets one. */
+MUST_CHECK int kubernetes_write_scheduler_config(struct mp config, const char *kubeconfig,
+                                                 const char *path, struct error *err);
 
 struct kubernetes {
     /* The caller sets these three fields. `controllers` has the bits of enum kubernetes_controllers. */

@@ -71,8 +71,8 @@ static int connect_to_dir(struct test_cluster *c, const char *dir, struct error 
     for (struct polling p = polling_start(LEADER_WAIT_MS, LEADER_POLL_MS); polling_next(&p);) {
         unsigned leader = find_masters(&c->logship, &c->control_plane);
         c->store_count = c->control_plane.count;
-        istr address = leader ? cluster_api_address(&c->logship, leader) : NULL;
-        if (address) return session_open_at(address, tls, BENCH_AGENT, &c->session, err);
+        c->leader_address = leader ? cluster_api_address(&c->logship, leader) : NULL;
+        if (leader) return session_open_at(c->leader_address, tls, BENCH_AGENT, &c->session, err);
         if (!c->control_plane.count || bench_interrupts) break;
     }
     return error_set(err, E_NOTFOUND, "%s has no running leader; start it with 'logship up'", dir);
@@ -85,6 +85,7 @@ static int start_logship(struct test_cluster *c, struct error *err)
     mem_auto char *port =
         mem_printf("%llu", choice->port ? choice->port : ports_find_free((unsigned)getpid()));
     const struct initial_nodes *nodes = choice->nodes;
+    const struct scheduler_choice *scheduler = &choice->scheduler;
     mem_auto char *count = mem_printf("%llu", nodes && !nodes->shapes.count ? nodes->count : 0);
     mem_auto char *delay = nodes && nodes->start_ms ? mem_printf("%llu", nodes->start_ms) : NULL;
     const char *const options[][2] = {
@@ -99,7 +100,13 @@ static int start_logship(struct test_cluster *c, struct error *err)
         {"--election-ms", "10000"},
         /* Node objects have no kubelets, so they may stay silent for a week. */
         {"--node-grace-ms", nodes ? NULL : "604800000"},
-        {"--scoring-strategy", passed_options_get(&choice->passed, "scoring-strategy")},
+        {"--scoring-strategy", scheduler->text
+                                   ? scheduler->strategy
+                                   : passed_options_get(&choice->passed, "scoring-strategy")},
+        {"--masters", choice->has_one_master ? "1" : NULL},
+        {"--controllers", scheduler->type == SCHEDULER_BUILT_IN ? NULL : "*,-scheduler"},
+        /* Other schedulers expect an API that answers exactly as Kubernetes does. */
+        {"--legacy-behavior", scheduler->text ? "disabled" : NULL},
     };
     struct arg_list a = {0};
     for (size_t i = 0; i < COUNT_OF(options); i++)
@@ -181,6 +188,7 @@ static bool stop_logship(struct test_cluster *c)
 void test_cluster_close(struct test_cluster *c)
 {
     for (size_t i = 0; i < c->simulator_count; i++) child_kill(c->simulators[i]);
+    child_kill(c->scheduler);
     kubernetes_stop(&c->kubernetes);
     session_close(c->session);
     bool stopped = c->temporary && (c->choice->source != CLUSTER_NEW_LOGSHIP || stop_logship(c));
@@ -190,14 +198,18 @@ void test_cluster_close(struct test_cluster *c)
         path_remove_tree(c->dir);
     flush_counter_free(c->flushes);
     mem_free(c->simulators);
+    mem_free(c->scheduler_log);
     mem_free(c->logship.path);
     mem_free(c->dir);
 }
 
-struct api_options test_cluster_api_options(const struct test_cluster *c)
+struct api_options test_cluster_api_options(struct test_cluster *c)
 {
-    return (struct api_options){
-        .session = c->session, .agent = BENCH_AGENT, .interrupts = &bench_interrupts};
+    return (struct api_options){.session = c->session,
+                                .agent = BENCH_AGENT,
+                                .interrupts = &bench_interrupts,
+                                .check = test_cluster_check_scheduler,
+                                .check_ctx = c};
 }
 
 int test_clusters_alternate(struct cluster_choice *sides, size_t side_count, size_t rounds,
@@ -210,9 +222,11 @@ int test_clusters_alternate(struct cluster_choice *sides, size_t side_count, siz
     for (size_t i = 0; !rc && i < side_count * rounds; i++) {
         size_t side = i % side_count, round = i / side_count;
         struct test_cluster cluster;
-        if (side_count > 1)
+        if (sides[side].has_failed) continue;
+        if (side_count > 1 || rounds > 1)
             print_line(stderr, "round %zu of %zu, %s", round + 1, rounds, sides[side].title);
         rc = test_cluster_open(&cluster, &sides[side], 0, err);
+        cluster.round = (unsigned)round;
         if (!rc) rc = run(ctx, &cluster, side * rounds + round, err);
         cluster.keeps_files = rc && sides[side].nodes && !bench_interrupts;
         test_cluster_close(&cluster);
@@ -249,5 +263,6 @@ struct cluster_usage test_cluster_usage(const struct test_cluster *c)
     return (struct cluster_usage){.cpu_s = cost.first_cpu_s + cost.other_cpu_s,
                                   .memory_mb = (cost.first_mb + cost.other_mb) /
                                                (masters ? (double)servers->count : 1),
-                                  .disk_mb = masters ? masters_disk_mb(&c->logship) : 0};
+                                  .disk_mb = masters ? masters_disk_mb(&c->logship) : 0,
+                                  .scheduler = test_cluster_scheduler_usage(c)};
 }

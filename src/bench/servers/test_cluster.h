@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/arena.h"
-#include "bench/servers/kubernetes.h"
+#include "bench/servers/scheduler_choice.h"
 #include "client/concurrent/api_client.h"
 #include "setup/local/cluster_dir.h"
 
@@ -20,6 +20,8 @@ struct initial_nodes {
         shapes; /* The values of --node-shape, whose counts add up to `count`, or none. */
 };
 
+enum { BENCH_SIDES_MAX = 8 };
+
 /* One side of a benchmark, for which a cluster is opened for each run. */
 struct cluster_choice {
     enum cluster_source source;
@@ -31,6 +33,9 @@ struct cluster_choice {
         *nodes; /* It is NULL if the benchmark creates Node objects itself. */
     struct kubernetes_scoring scoring; /* It applies to a new Kubernetes cluster. */
     bool counts_flushes;               /* A new cluster gets a flush counter. */
+    struct scheduler_choice scheduler; /* It applies to a new Logship cluster. */
+    bool has_one_master;
+    bool has_failed; /* The remaining rounds leave this side out. */
     const char *dir;
     struct access_options access;
     const char *processes; /* The program names of a kubeconfig's control plane, or NULL. */
@@ -59,7 +64,11 @@ struct test_cluster {
     bool temporary;   /* The cluster exists only for this run. */
     double start_s;   /* The time that a temporary cluster took to become ready. */
     char *dir;        /* The temporary directory, or NULL. */
+    unsigned round;   /* The number of earlier rounds on this side. */
     struct cluster_dir logship;
+    istr leader_address;
+    pid_t scheduler;     /* The outside scheduler, or 0 if none is running. */
+    char *scheduler_log; /* The file with its output, or NULL if it has not been started. */
     struct kubernetes kubernetes;
     pid_t *simulators;
     size_t simulator_count, simulator_cap;
@@ -71,7 +80,7 @@ int test_cluster_open(struct test_cluster *c, struct cluster_choice *choice, uns
                       struct error *err);
 /* Stops a temporary cluster and removes its directory. */
 void test_cluster_close(struct test_cluster *c);
-struct api_options test_cluster_api_options(const struct test_cluster *c);
+struct api_options test_cluster_api_options(struct test_cluster *c);
 
 /* Calls `run` for each round and side, with a newly opened cluster. The sides alternate, so that fluctuations in the
  * machine's speed affect all equally. `slot` counts the rounds of the first side, and then those of the next. */
@@ -88,9 +97,22 @@ struct cluster_usage {
     double cpu_s;
     /* The resident memory of an average Logship master, or the total of any other control plane. */
     double memory_mb;
-    double disk_mb; /* The disk space that an average Logship master uses. */
+    double disk_mb;                 /* The disk space that an average Logship master uses. */
+    struct process_usage scheduler; /* The other fields leave out an outside scheduler. */
 };
 struct cluster_usage test_cluster_usage(const struct test_cluster *c);
+
+/* Appends a msgpack map with the command line, the versions and the seed of a benchmark, followed by `more`. */
+void cluster_choices_describe(const struct cluster_choice *sides, size_t count, const char *command,
+                              struct record_field more, struct buf *out);
+
+/* --- outside_scheduler.c --- */
+
+/* Starts the scheduler of the cluster's choice, unless it is built in or has been started. */
+int test_cluster_start_scheduler(struct test_cluster *c, struct error *err);
+/* Returns an error once that scheduler has exited. */
+int test_cluster_check_scheduler(void *cluster, struct error *err);
+struct process_usage test_cluster_scheduler_usage(const struct test_cluster *c);
 
 /* --- simulators.c --- */
 

@@ -15,3 +15,10 @@ void suite_put_json(const struct suite *s, const char *command, const char *desc
 
 /* Appends Markdown tables with the median and range of each side. The second side is the baseline of the ratios. */
 void suite_put_markdown(const struct suite *s, const char *caption, struct buf *out);
+/* Appends a line for each setting that is not applied, for a failure, and for each note. */
+void suite_put_remarks(const struct suite_entry *e, struct buf *out);
+
+static inline bool measurement_is_of_operations(struct mp measurement)
+{
+    return mp_get(measurement, "operation").type == MP_STR;
+}

@@ -185,6 +185,8 @@ void workload_adapt_pod(struct buf *object, struct pod_adaptation how, struct bu
         workload_object_set_entry(&spec, "nodeSelector", BENCH_LABEL, STR("true"));
         add_bench_taint(&spec, "tolerations");
     }
+    if (how.scheduler && !mp_str(mp_get(original, "schedulerName")).n)
+        workload_object_set(&spec, FIELD_TEXT("schedulerName", how.scheduler));
     if (how.updated && is_pod) {
         workload_object_set(&spec, FIELD_BOOL("automountServiceAccountToken", false));
         if (!mp_str(mp_get(original, "serviceAccountName")).n)

@@ -28,6 +28,7 @@ void workload_object_name(struct mp object, uint64_t serial, struct buf *out);
 struct pod_adaptation {
     bool confined; /* Pods may run only on the nodes that the run has created. */
     bool updated;  /* A later step replaces pods, so admission must not add to their spec. */
+    const char *scheduler; /* The schedulerName of pods that have none, or NULL. */
 };
 /* Adapts a Pod, or the pod template of any other object. If it sets a priority without a class, the PriorityClass that
  * it now needs is appended to `priority_class`. */

@@ -10,6 +10,7 @@ static const char run_about[] =
     "a new cluster with three masters, unless --dir or --kubeconfig names a running one.\n\n"
     "  logship bench run --list\n"
     "  logship bench run --name ChartPods --against /usr/bin/logship\n"
+    "  logship bench run --name ChartPods --scheduler logship --scheduler kube-scheduler\n"
     "  logship bench run misc/performance-config.yaml --labels integration-test\n"
     "  logship bench run FILE --name SchedulingBasic/500Nodes --kubeconfig ~/.kube/config\n\n"
     "The exit status is 1 if a workload fails, cannot run, or misses its threshold.";
@@ -113,7 +114,8 @@ static const struct option_row table_rows[] = {
 static int configure_suite(struct suite *s, const struct suite_arguments *a, struct error *err)
 {
     const char *against = a->shared.against;
-    s->sides[s->side_count++] = a->shared.sides[0];
+    do s->sides[s->side_count] = a->shared.sides[s->side_count];
+    while (++s->side_count < a->shared.schedulers.count);
     if (s->is_table)
         s->sides[s->side_count++] =
             (struct cluster_choice){.source = CLUSTER_NEW_KUBERNETES, .title = "Kubernetes"};
@@ -147,15 +149,26 @@ static int configure_suite(struct suite *s, const struct suite_arguments *a, str
         {a->keep && s->rounds > 1, "--keep allows only one round"},
         {!a->timeout.ms, "--timeout must be positive"},
         {a->kubelet && strcmp(a->kubelet, "client") != 0, "--kubelet must be client"},
+        {a->shared.save_dir && (a->list || !a->shared.schedulers.count),
+         "--save needs --scheduler, and cannot be used with --list"},
         {a->list && a->shared.report_path, "--list and --report cannot be used together"},
     };
     return bench_check_rules(rules, COUNT_OF(rules), err);
 }
 
+static int run_and_save(struct suite *s, bool json, struct error *err)
+{
+    const bool has_succeeded = suite_run(s, json);
+    const int rc = s->save_dir && !s->is_table ? suite_save(s, err) : 0;
+    return rc ? rc : !has_succeeded;
+}
+
 static int suite_command(struct invocation *c, bool table, struct error *err)
 {
     struct suite_arguments *a = &suite_asked;
-    struct suite s = {.is_table = table, .is_strict = a->strict, .save_dir = a->save_dir};
+    struct suite s = {.is_table = table,
+                      .is_strict = a->strict,
+                      .save_dir = table ? a->save_dir : a->shared.save_dir};
     bool controllers = false, json = c->output == OUTPUT_JSON;
     a->selection.files = (struct option_list){(const char **)c->operands, (size_t)c->operand_count};
     a->selection.default_labels = a->list                      ? ""
@@ -165,16 +178,15 @@ static int suite_command(struct invocation *c, bool table, struct error *err)
     if (!rc) rc = configure_suite(&s, a, err);
     for (size_t i = 0; i < s.count; i++) controllers |= s.entries[i].loaded.needs_controllers != 0;
     if (!rc && table) rc = kubernetes_check_programs(controllers, err);
-    if (!rc && s.save_dir) rc = files_make_dirs(s.save_dir, err);
-    if (!rc)
-        rc = bench_report_open(a->shared.report_path, a->shared.command_line, &s.options.report,
-                               err);
+    if (!rc && a->save_dir) rc = files_make_dirs(a->save_dir, err);
+    if (!rc) rc = bench_open_outputs(&a->shared, &s.options.report, err);
+    if (!rc && suite_compares_schedulers(&s)) suite_describe(&s, a->shared.command_line);
     if (rc)
         rc = cli_usage(c, "%s", err->text);
     else if (a->list)
         suite_list(&s, json);
     else
-        rc = bench_finish(c, s.options.report, suite_run(&s, json) ? 0 : 1, err);
+        rc = bench_finish(c, s.options.report, run_and_save(&s, json, err), err);
     suite_free(&s);
     return rc;
 }
@@ -182,7 +194,7 @@ static int suite_command(struct invocation *c, bool table, struct error *err)
 int cmd_bench_run(struct invocation *c, struct error *err)
 {
     int rc = bench_arguments_parse(c, run_about, (struct option_rows){run_rows, COUNT_OF(run_rows)},
-                                   BENCH_USES_ALL, &suite_asked.shared);
+                                   BENCH_USES_ALL | BENCH_USES_SCHEDULERS, &suite_asked.shared);
     return rc ? rc : suite_command(c, false, err);
 }
 

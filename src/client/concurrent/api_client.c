@@ -49,7 +49,9 @@ enum retry_action api_review(const struct api_client *api, struct engine_request
 
 static void api_tick(uv_timer_t *timer)
 {
-    api_fill_jobs(container_of(timer, struct api_client, tick));
+    struct api_client *api = container_of(timer, struct api_client, tick);
+    if (api->options.check && !api->err.code) api->options.check(api->options.check_ctx, &api->err);
+    api_fill_jobs(api);
 }
 
 int api_turn(struct api_client *api)

@@ -13,6 +13,9 @@ struct api_options {
     /* The number of termination signals received. The first becomes a failure, and the second cancels requests. */
     const volatile sig_atomic_t *interrupts;
     unsigned tick_ms; /* The precision of rates and pauses. 0 means 10 ms. */
+    /* If this is set, it is called at every tick, and an error from it becomes the client's failure. */
+    int (*check)(void *ctx, struct error *err);
+    void *check_ctx;
 };
 
 struct api_client {

@@ -2,6 +2,7 @@
 #include "base/mem.h"
 #include "bench/arrivals/arrival_objects.h"
 #include "bench/arrivals/csv_arrivals.h"
+#include "bench/arrivals/fairness.h"
 #include "bench/arrivals/pacer.h"
 #include "bench/arrivals/placement_quality.h"
 #include "proto/codec/json.h"
@@ -20,6 +21,13 @@ static struct arrivals *arrivals_of(const char *nodes, const char *pods)
     assert_int_equal(csv_arrivals_read_pods(a, "p", str_of(pods), &(struct csv_options){0}, NULL),
                      0);
     return a;
+}
+
+static void quality_of(const struct arrivals *a, const struct arrival_stay *stays,
+                       struct placement_quality *out)
+{
+    timeline_auto struct timeline t = timeline_of(a, &(struct arrival_outcome){.stays = stays});
+    placement_quality_of(&t, out);
 }
 
 static void only_scheduling_fields_are_sent(void **state)
@@ -51,7 +59,7 @@ static void only_scheduling_fields_are_sent(void **state)
     struct arrival_source source = {.ns = STR("shop"), .pod = mp_read_buf(&packed)};
     const struct arrival_template *t = arrival_template_of(a, source);
     assert_ptr_equal(arrival_template_of(a, source), t);
-    arrival_put_pod(a, arrivals_add_pod(a, STR("private"), t, 0), &sent);
+    arrival_put_pod(a, arrivals_add_pod(a, STR("private"), t, 0), 0, NULL, &sent);
     json_write(mp_read_buf(&sent), &json);
     assert_null(strstr(json.data, "private"));
     for (size_t i = 0; i < COUNT_OF(expected); i++)
@@ -69,15 +77,97 @@ static void quality_is_weighted_by_time(void **state)
     const struct arrival_stay stays[] = {
         {0, ARRIVAL_NEVER, 0}, {20, ARRIVAL_NEVER, 1}, ARRIVAL_UNPLACED};
     struct placement_quality q;
-    placement_quality_of(a, stays, &q);
-    assert_true(q.placed == 2 && q.unplaced == 1 && q.delayed == 1 && q.wait_max_s == 10 &&
-                !q.has_gpus);
+    quality_of(a, stays, &q);
+    assert_true(q.placed == 2 && q.unplaced == 1 && q.delayed == 1 &&
+                q.waits.percentiles_s[100] == 10 && !q.has_gpus);
     assert_float_equal(q.gauges[GAUGE_CPU].peak, 75, 1e-4);
     assert_float_equal(q.gauges[GAUGE_CPU].mean, 50 + 25 * 0.4, 1e-4);
     assert_float_equal(q.gauges[GAUGE_NODES].mean, 1.4, 1e-4);
     assert_float_equal(q.gauges[GAUGE_PENDING].mean, 0.3, 1e-4);
     assert_float_equal(q.gauges[GAUGE_CPU].xy[2 * (GAUGE_INTERVALS / 2) + 1], 75, 1e-4);
     arrivals_free(a);
+}
+
+static void free_gpus_count_as_fragmented_for_the_pods_that_cannot_use_them(void **state)
+{
+    (void)state;
+    /* The last pod fits on no empty node. Of the others, two thirds cannot use the three GPUs beside the first. */
+    struct arrivals *a =
+        arrivals_of("cpu,gpu,count\n8,4,2\n",
+                    "cpu,gpu,created,deleted\n1,1,0,100\n1,4,50,100\n8,1,0,100\n1,8,0,100\n");
+    const struct arrival_stay stays[] = {
+        {0, ARRIVAL_NEVER, 0}, {50, ARRIVAL_NEVER, 1}, ARRIVAL_UNPLACED, ARRIVAL_UNPLACED};
+    struct placement_quality q;
+    quality_of(a, stays, &q);
+    assert_float_equal(q.gauges[GAUGE_FRAGMENTATION].mean, 100 * 2.0 / 8, 1e-4);
+    assert_int_equal(q.expired, 2);
+    arrivals_free(a);
+}
+
+static void fairness_compares_the_time_that_namespaces_spend_waiting(void **state)
+{
+    (void)state;
+    struct arrivals *a =
+        arrivals_of("cpu\n1\n", "cpu,namespace,created,duration\n1,b,0,30\n1,a,0,10\n9,c,0,10\n");
+    const struct arrival_stay stays[] = {
+        {0, ARRIVAL_NEVER, 0}, {30, ARRIVAL_NEVER, 0}, ARRIVAL_UNPLACED};
+    arrivals_run_from_placement(a);
+    timeline_auto struct timeline t = timeline_of(a, &(struct arrival_outcome){.stays = stays});
+    const struct fairness f = fairness_of(&t);
+    assert_int_equal(f.count, 3);
+    assert_string_equal(f.namespaces[0].name, "a");
+    assert_true(f.namespaces[0].running_share == 0.25 && f.namespaces[1].running_share == 1 &&
+                f.namespaces[2].running_share == 0);
+    assert_float_equal(f.index, 1.25 * 1.25 / (3 * 1.0625), 1e-6);
+    assert_true(f.lowest_wait_p90_s == 0 && f.highest_wait_p90_s == 30);
+    mem_free(f.namespaces);
+    arrivals_free(a);
+}
+
+static void published_traces_need_no_options(void **state)
+{
+    (void)state;
+    struct arrivals *a = arrivals_of(
+        "cpu\n1\n",
+        "instance_sn,app_name,cpu_request,cpu_limit,memory_request,creation_time,scheduled_time,"
+        "deletion_time\n"
+        "new,x,1,1,2.0,500.0,520.0,600.0\nold,y,1,1,3.0,,,100.0\nlasting,y,1,1,3.0,,,\n");
+    assert_true(a->pods[0].template->requests.of[AMOUNT_MEMORY] == 2LL << 30 &&
+                a->pods[0].created_s == 400);
+    assert_true(a->pods[1].initial && a->pods[1].deleted_s == 0 &&
+                a->pods[2].deleted_s == ARRIVAL_NEVER);
+    assert_string_equal(a->pods[2].template->original_ns, "y");
+    assert_non_null(strstr(a->notes.data, "2 pods have no creation time"));
+    arrivals_run_from_placement(a);
+    assert_true(a->pods[0].duration_s == 80 && a->pods[2].duration_s == ARRIVAL_NEVER);
+    arrivals_free(a);
+    a = arrivals_of("gpu_model,gpu_capacity_num,cpu_num,node_name\nM,8,96,0\n",
+                    "job_name,organization,gpu_model,cpu_request,gpu_request,worker_num,submit_"
+                    "time,duration,job_type\n"
+                    "7,1,M,4,1,3,0,60,Spot\n8,2,M,4,1,1,5,60,HP\n");
+    assert_int_equal(a->nodes[0].state->capacity.of[AMOUNT_CPU], 96000);
+    assert_int_equal(a->pod_count, 4);
+    assert_string_equal(a->pods[2].name, "7 #3");
+    assert_true(a->pods[3].template->priority > a->pods[0].template->priority);
+    arrivals_free(a);
+}
+
+static void the_hash_of_the_events_ignores_how_a_file_spells_them(void **state)
+{
+    (void)state;
+    const char *const files[] = {"cpu,created,duration\n0.5,0,60\n",
+                                 "Submitted;CPU;Runtime\n7;500m;1m\n",
+                                 "cpu,created,duration\n0.5,0,61\n"};
+    char *hashes[COUNT_OF(files)];
+    for (size_t i = 0; i < COUNT_OF(files); i++) {
+        struct arrivals *a = arrivals_of("cpu\n1\n", files[i]);
+        arrivals_run_from_placement(a);
+        hashes[i] = arrivals_sha256(a);
+        arrivals_free(a);
+    }
+    assert_string_equal(hashes[0], hashes[1]);
+    assert_string_not_equal(hashes[0], hashes[2]);
+    for (size_t i = 0; i < COUNT_OF(files); i++) mem_free(hashes[i]);
 }
 
 enum { SIM_PODS = 60, SIM_NODES = 2, SIM_CPU = 4000 };
@@ -132,7 +222,7 @@ static void sim_step(struct sim_cluster *c)
 /* Replays into a cluster that either finishes all its work after each request, or works only when the pacer waits. */
 static void sim_replay(const struct arrivals *a, bool slow, struct arrival_stay *out)
 {
-    struct sim_cluster c = {.arrivals = a, .pacer = pacer_new(a)};
+    struct sim_cluster c = {.arrivals = a, .pacer = pacer_new(a, PACING_CONCURRENT)};
     enum pacer_state state;
     for (int steps = 0; (state = pacer_poll(c.pacer)) != PACER_DONE; steps++) {
         assert_in_range(steps, 0, 20 * SIM_PODS);
@@ -142,7 +232,7 @@ static void sim_replay(const struct arrivals *a, bool slow, struct arrival_stay 
         }
         for (int i = 0; i < (slow ? state != PACER_READY : 8); i++) sim_step(&c);
     }
-    memcpy(out, pacer_stays(c.pacer), SIM_PODS * sizeof *out);
+    memcpy(out, pacer_outcome(c.pacer).stays, SIM_PODS * sizeof *out);
     pacer_free(c.pacer);
 }
 
@@ -165,7 +255,7 @@ static void results_do_not_depend_on_the_speed_of_the_cluster(void **state)
         sim_replay(a, true, slow);
         for (int i = 0; i < SIM_PODS; i++)
             assert_true(fast[i].from_s == slow[i].from_s && fast[i].node == slow[i].node);
-        placement_quality_of(a, slow, &q);
+        quality_of(a, slow, &q);
         assert_true(q.gauges[GAUGE_CPU].peak <= 100 && q.evicted == 0);
         delayed += q.delayed;
         arrivals_free(a);
@@ -177,7 +267,7 @@ static void the_clock_does_not_wait_forever_for_a_pod_that_seems_to_fit(void **s
 {
     (void)state;
     struct arrivals *a = arrivals_of("cpu\n4\n", "cpu,created,deleted\n4,0,9\n4,1,\n");
-    struct pacer *p = pacer_new(a);
+    struct pacer *p = pacer_new(a, PACING_CONCURRENT);
     pacer_take(p);
     pacer_node_written(p, 0);
     pacer_take(p);
@@ -199,6 +289,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_scheduling_fields_are_sent),
         cmocka_unit_test(quality_is_weighted_by_time),
+        cmocka_unit_test(free_gpus_count_as_fragmented_for_the_pods_that_cannot_use_them),
+        cmocka_unit_test(fairness_compares_the_time_that_namespaces_spend_waiting),
+        cmocka_unit_test(published_traces_need_no_options),
+        cmocka_unit_test(the_hash_of_the_events_ignores_how_a_file_spells_them),
         cmocka_unit_test(results_do_not_depend_on_the_speed_of_the_cluster),
         cmocka_unit_test(the_clock_does_not_wait_forever_for_a_pod_that_seems_to_fit),
     };

@@ -42,7 +42,7 @@ static void the_timeline_keeps_counts_and_latencies_at_any_length(void **state)
         for (uint32_t i = 1; i < bound.count; i += 2) pods += mp_at(bound, i).d * interval_s;
         assert_float_equal(pods, PODS, 1);
         assert_float_equal(mp_at(mp_get(series, "p99"), 1).d / waited_s, 1, 0.05);
-        report_page(STR("logship"), mp_read_buf(&runs), &page);
+        report_page(STR("logship"), (struct mp){0}, mp_read_buf(&runs), &page);
         assert_in_range(page.len, 1, 20000);
         assert_true(strstr(page.data, "<svg") && !strstr(page.data, "nan") &&
                     !strstr(page.data, "inf"));
@@ -57,7 +57,7 @@ static void text_stays_text_and_the_data_can_be_read_back(void **state)
     buf_auto struct buf runs = BUF_INIT, page = BUF_INIT, back = BUF_INIT;
     pod_timeline_bound(t, 0, 0);
     put_runs(t, text, &runs);
-    report_page(str_of(text), mp_read_buf(&runs), &page);
+    report_page(str_of(text), mp_at(mp_read_buf(&runs), 0), mp_read_buf(&runs), &page);
     assert_null(strstr(page.data, "<marquee"));
     assert_non_null(strstr(page.data, "<td>1,234,567<td>–"));
     const char *json = strchr(strstr(page.data, "<script type=\"application/json\""), '>') + 1;
