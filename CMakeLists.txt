@@ -1,9 +1,22 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(logship VERSION 0.5.0 LANGUAGES C CXX)
 
-set(CMAKE_C_STANDARD 17)
+# Clang serves the sanitizers, the fuzzers and the analyzer.
+set(tried_GNU 16)
+set(tried_Clang 22)
+foreach(language C CXX)
+  set(tried ${tried_${CMAKE_${language}_COMPILER_ID}})
+  if(NOT tried OR CMAKE_${language}_COMPILER_VERSION VERSION_LESS tried)
+    message(FATAL_ERROR "Logship needs GCC ${tried_GNU} or clang ${tried_Clang}, but ${CMAKE_${language}_COMPILER} is "
+                        "version ${CMAKE_${language}_COMPILER_VERSION}. Set CC and CXX, and use a new build directory. "
+                        "docs/use/install.md says how to get them.")
+  endif()
+endforeach()
+
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_EXTENSIONS ON)
-set(CMAKE_CXX_STANDARD 17)
+set(CMAKE_CXX_STANDARD 23)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release)
@@ -28,11 +41,11 @@ add_compile_options($<$<COMPILE_LANGUAGE:C>:-Wall> $<$<COMPILE_LANGUAGE:C>:-Wext
                     -fno-omit-frame-pointer -D_GNU_SOURCE)
 # Warnings are errors up to the newest compilers that have been tried. A later compiler's new warning stops no build.
 # Neither does any warning stop the first build of someone who only wants to use Logship.
-set(first_untried_GNU 15)
-set(first_untried_Clang 20)
-if(CMAKE_C_COMPILER_VERSION VERSION_LESS "${first_untried_${CMAKE_C_COMPILER_ID}}" AND NOT LOGSHIP_QUICK_BUILD)
+if(CMAKE_C_COMPILER_VERSION MATCHES "^${tried}\\." AND NOT LOGSHIP_QUICK_BUILD)
   add_compile_options(-Werror)
 endif()
+# GCC would guess that a callback is the only one of its type in the file, inline that, and warn about its container_of.
+add_compile_options($<$<AND:$<C_COMPILER_ID:GNU>,$<CONFIG:Release>>:-fno-speculatively-call-stored-functions>)
 # All masters must compute the same state, also on different architectures. On arm64, char is unsigned by default, and
 # compilers fuse a multiplication with an addition, which rounds differently. These options select what x86-64 does.
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
@@ -270,10 +283,12 @@ endif()
 
 # The first process of each pod, as a container image within the program. It is built without the options above: it has no
 # C library, which sanitizers would need.
+list(TRANSFORM CMAKE_C_COMPILER_TARGET PREPEND --target= OUTPUT_VARIABLE pause_target)
 add_custom_command(
   OUTPUT ${CMAKE_BINARY_DIR}/gen/pause_image.c
-  COMMAND ${CMAKE_C_COMPILER} -Os -static -nostdlib -ffreestanding -fno-stack-protector -fno-asynchronous-unwind-tables
-          -Wl,--build-id=none -s -o ${CMAKE_BINARY_DIR}/gen/pause ${CMAKE_SOURCE_DIR}/tools/pause.c
+  COMMAND ${CMAKE_C_COMPILER} ${pause_target} -Os -static -nostdlib -ffreestanding -fno-stack-protector
+          -fno-asynchronous-unwind-tables -Wl,--build-id=none -s -o ${CMAKE_BINARY_DIR}/gen/pause
+          ${CMAKE_SOURCE_DIR}/tools/pause.c
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/tools/pause_image.py ${CMAKE_BINARY_DIR}/gen/pause
           ${CMAKE_BINARY_DIR}/gen/pause_image.c
   DEPENDS tools/pause.c tools/pause_image.py VERBATIM)

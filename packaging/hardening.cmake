@@ -15,9 +15,8 @@ add_compile_options(-fstack-protector-strong -Wformat -Werror=format-security
                     $<$<COMPILE_LANGUAGE:CXX>:-D_GLIBCXX_ASSERTIONS>)
 # A signed overflow wraps, as in HAProxy. OpenSSH traps instead, but an entry that made one master trap would stop all.
 add_compile_options(-fno-strict-overflow -fno-strict-aliasing -fno-delete-null-pointer-checks)
-# With the last of these, a newer GCC assumes that an array within a struct may be at address zero, and warns of reading it.
-if(CMAKE_C_COMPILER_ID STREQUAL GNU AND CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL 13
-   AND NOT CMAKE_BUILD_TYPE STREQUAL Debug)
+# With the last of these, GCC assumes that an array within a struct may be at address zero, and warns of reading it.
+if(CMAKE_C_COMPILER_ID STREQUAL GNU AND NOT CMAKE_BUILD_TYPE STREQUAL Debug)
   add_compile_options(--param=min-pagesize=0)
 endif()
 
@@ -26,9 +25,9 @@ if(NOT CMAKE_BUILD_TYPE STREQUAL Debug AND NOT CMAKE_C_FLAGS MATCHES _FORTIFY_SO
   add_compile_options(-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3)
 endif()
 
-# These options depend on the compiler's version or on the architecture.
+# These options depend on the architecture.
 set(defenses -fstack-clash-protection -fcf-protection=full -mbranch-protection=standard)
-# A debug build serves Valgrind, which these would blind, and clangd and clang-tidy, whose version 14 rejects them.
+# A debug build serves Valgrind, which these would blind.
 if(NOT CMAKE_BUILD_TYPE STREQUAL Debug)
   list(APPEND defenses -ftrivial-auto-var-init=zero -fzero-call-used-regs=used-gpr)
 endif()

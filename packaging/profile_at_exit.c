@@ -1,9 +1,9 @@
 /* Masters and nodes end with _exit(), which skips the handler that writes GCC's profile. In the build that records a
  * profile, the linker sends those calls here. */
 void __gcov_dump(void);
-_Noreturn void __real__exit(int status);
+[[noreturn]] void __real__exit(int status);
 
-_Noreturn void __wrap__exit(int status)
+[[noreturn]] void __wrap__exit(int status)
 {
     __gcov_dump();
     __real__exit(status);

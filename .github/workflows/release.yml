@@ -22,14 +22,15 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     container:
-      image: debian:12
-      options: --privileged --cgroupns host --volume /tmp # ci.yml explains these, and the move to the root cgroup.
+      image: mambaorg/micromamba:debian12
+      options: --user root --privileged --cgroupns host --volume /tmp # ci.yml explains these.
     steps:
       - run: apt-get update && apt-get install --yes ca-certificates git python3
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # The version is checked against the earlier releases.
           persist-credentials: false
+      - run: scripts/toolchain /opt/toolchain && echo /opt/toolchain/bin >>"$GITHUB_PATH"
       - name: Build
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"

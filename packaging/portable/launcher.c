@@ -10,8 +10,7 @@
  * packaging/release/bundle.py checks. */
 #include <elf.h>
 #include <fcntl.h>
-#include <limits.h>
-#include <stdbool.h>
+#include <linux/limits.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/mman.h>

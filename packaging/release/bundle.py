@@ -40,10 +40,10 @@ def check_http_parser(libraries: list[str]) -> None:
                            f"sysroot has libllhttp-dev 9.2.1 or later. The program needs: {' '.join(libraries)}")
 
 
-def compile_helpers(prefix: pathlib.Path, root: Root, code_options: list[str]) -> None:
-    """`code_options` are those of the program, so that the helpers get the same defenses."""
-    compiler = [f"{root.architecture.triplet}-gcc", f"--sysroot={root.path}", "-D_GNU_SOURCE", "-Os", "-s", "-Wall",
-                "-Wextra", "-Werror", *code_options, "-Wl,-z,noexecstack,-z,relro,-z,now,-z,separate-code"]
+def compile_helpers(prefix: pathlib.Path, root: Root, compiler: list[str]) -> None:
+    """`compiler` has the options of the program, so that the helpers get the same defenses."""
+    compiler = [*compiler, f"--sysroot={root.path}", "-D_GNU_SOURCE", "-Os", "-s", "-Wall", "-Wextra", "-Werror",
+                "-Wl,-z,noexecstack,-z,relro,-z,now,-z,separate-code"]
     launcher = prefix / "bin/logship"
     # The stack protector and the checked functions need the C library. The launcher calls none of those functions, and
     # its only array on the stack is in a function that never returns, so no canary would ever be checked.
@@ -66,7 +66,7 @@ def check_symbols(prefix: pathlib.Path, root: Root) -> None:
     output("env", "LD_BIND_NOW=1", *root.architecture.emulator, prefix / "bin/logship", "--version")
 
 
-def bundle(prefix: pathlib.Path, root: Root, code_options: list[str]) -> list[str]:
+def bundle(prefix: pathlib.Path, root: Root, compiler: list[str]) -> list[str]:
     """Moves bin/logship next to copies of its libraries, puts the launcher in its place, and returns the libraries."""
     directory = prefix / LIBRARIES
     directory.mkdir(parents=True)
@@ -77,7 +77,7 @@ def bundle(prefix: pathlib.Path, root: Root, code_options: list[str]) -> list[st
     loader, = (name for name in libraries if name.startswith("ld-linux"))
     (directory / loader).chmod(0o755)
     (directory / "ld.so").symlink_to(loader)
-    compile_helpers(prefix, root, code_options)
+    compile_helpers(prefix, root, compiler)
     for file in prefix / "bin/logship", *directory.iterdir():
         check_alignment(file, root.architecture.largest_page)
     check_symbols(prefix, root)

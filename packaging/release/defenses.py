@@ -5,7 +5,9 @@ import subprocess
 
 BRANCH_MARKS = {"Advanced Micro Devices X86-64": "f30f1efa", "AArch64": "3f2303d5"}  # endbr64 and paciasp
 # Only the option -fstack-clash-protection makes a compiler touch each page of a large frame with these instructions.
-STACK_PROBES = {"Advanced Micro Devices X86-64": ("48830c2400", "48c7042400000000"), "AArch64": ("ff0302f9",)}
+# The first of each pair are those of GCC, and the second those of clang.
+STACK_PROBES = {"Advanced Micro Devices X86-64": ("4881ec00100000800c2400", "48c7042400000000"),
+                "AArch64": ("ff0302f9", "ff0740d1ff6329ebff0300f9")}
 MANY = 1000  # The C library's startup code has a few of each mark, whatever the options are.
 
 

@@ -52,13 +52,14 @@ class Build:
         return f"logship-{self.origin.version}-linux-{self.root.architecture.name}"
 
     @property
-    def code_options(self) -> list[str]:
-        """Returns the options that chose how the program's code was generated, which include its defenses. Those
-        for profile-guided and link-time optimization are left out."""
+    def compiler(self) -> list[str]:
+        """Returns the compiler with the options that chose how the program's code was generated, which include its
+        defenses. Those for profile-guided and link-time optimization are left out."""
         commands = json.loads((self.directory / "compile_commands.json").read_text())
         command, = (entry["command"] for entry in commands if entry["file"].endswith("/src/cli/main.c"))
-        wanted = r"-f(?!profile|lto|no-fat-lto)|-m|-[DU]_FORTIFY|-Wformat|-Werror="
-        return [word for word in shlex.split(command) if re.match(wanted, word)]
+        wanted = r"-f(?!profile|lto|no-fat-lto)|-m|-[DU]_FORTIFY|-Wformat|-Werror=|-std=|--target="
+        compiler, *options = shlex.split(command)
+        return [compiler, *(word for word in options if re.match(wanted, word))]
 
     def stage(self, installed_as: str, prefix: pathlib.Path) -> Contents:
         """Writes to `prefix` the files that belong in the directory `installed_as`."""
@@ -67,7 +68,7 @@ class Build:
                "--prefix", installed_as)
         (destination / installed_as.lstrip("/")).rename(prefix)
         shutil.rmtree(destination)
-        libraries = bundle(prefix, self.root, self.code_options)
+        libraries = bundle(prefix, self.root, self.compiler)
         if missing := missing_defenses(prefix / LIBRARIES / "logship"):
             raise ReleaseError(f"The program for {self.root.architecture.name} lacks these defenses: "
                                f"{', '.join(missing)}. See packaging/hardening.cmake.")
@@ -106,7 +107,7 @@ def run(*words: object, **variables: str) -> None:
 
 def install_tools(architectures: list[Architecture]) -> None:
     tools = [name for a in architectures if not a.is_native
-             for name in (f"g++-{a.triplet.replace('_', '-')}", "qemu-user-static")]
+             for name in (f"g++-{a.triplet.replace('_', '-')}", "clang-22", "qemu-user-static")]
     (WORK / "tools").write_text("".join(f"{name}\n" for name in tools))
     run(TOP / "scripts/setup", TOP / "scripts/packages", TOP / "scripts/packages-site", WORK / "tools")
 

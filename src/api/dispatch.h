@@ -1,8 +1,6 @@
 /* Takes each HTTP request through authentication and flow control to the handler that serves it. */
 #pragma once
 
-#include <stdbool.h>
-
 struct api;
 struct http_exchange;
 struct request;

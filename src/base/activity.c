@@ -1,7 +1,7 @@
 #include "base/activity.h"
 
-__thread struct activity activity_current;
-__thread void (*activity_alarm)(void);
+thread_local struct activity activity_current;
+thread_local void (*activity_alarm)(void);
 
 void activity_raise_alarm(void)
 {

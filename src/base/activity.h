@@ -10,11 +10,11 @@ struct activity {
 };
 
 /* Only the owning thread writes this variable. Another thread may pass its address to activity_sample. */
-extern __thread struct activity activity_current __attribute__((tls_model("local-exec")));
+extern thread_local struct activity activity_current __attribute__((tls_model("local-exec")));
 
 /* If this is set, the thread's next activity clears it and calls it. A sleeping event loop notices that way when its
  * next turn begins. */
-extern __thread void (*activity_alarm)(void) __attribute__((tls_model("local-exec")));
+extern thread_local void (*activity_alarm)(void) __attribute__((tls_model("local-exec")));
 void activity_raise_alarm(void);
 
 static inline void activity_rename(const char *name)

@@ -2,8 +2,6 @@
 
 #include "base/mem.h"
 
-#include <stdalign.h>
-
 enum { ARENA_BLOCK = 4096 - 64 };
 
 struct arena_block {

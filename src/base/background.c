@@ -9,7 +9,7 @@ enum { COUNTED_SLICE_MAX_US = 2000 };
 
 static atomic_uint_fast64_t last_write_us;
 
-static __thread struct background {
+static thread_local struct background {
     const atomic_uint *waiters;
     uint64_t slice_began_us; /* This is 0 outside background work. */
     uint64_t paused_us;

@@ -4,7 +4,6 @@
 #include "base/work.h"
 
 #include <endian.h>
-#include <stdbool.h>
 #include <string.h>
 
 void blake2b_words_hash(uint64_t state[8], const unsigned char *block, uint64_t count, bool last)

@@ -1,7 +1,6 @@
 /* Computes BLAKE2b of several messages in parallel. Each lane of the CPU's SIMD vectors hashes a different message. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,8 +6,6 @@
 #include "base/clock.h"
 #include "base/work.h"
 
-#include <stdbool.h>
-
 enum {
     BUDGET_STEP_MS = 1,   /* For one of many requests that take turns. */
     BUDGET_PHASE_MS = 10, /* For one phase of a loop iteration, such as running the inbox. */

@@ -3,7 +3,6 @@
 #include "base/mem.h"
 #include "base/work.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 
 char *buf_reserve(struct buf *b, size_t extra)

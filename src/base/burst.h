@@ -1,7 +1,6 @@
 /* Notices the end of a burst of writes, after which the caches that it has filled are not worth their memory. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct burst {          /* A zeroed burst is valid. */

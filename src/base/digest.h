@@ -6,7 +6,6 @@
  * chain in the store module. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

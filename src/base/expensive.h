@@ -11,7 +11,6 @@
 #include "base/work.h"
 
 #include <assert.h>
-#include <stdbool.h>
 
 /* It starts as true in a build with a sanitizer. A test program may set it before it starts any thread. */
 extern bool expensive_checks_enabled;

@@ -15,7 +15,7 @@
 
 static struct sockaddr_un broker_address = {.sun_family = AF_UNIX};
 static bool (*broker_serves)(const char *path);
-static _Thread_local char broker_refusal[160];
+static thread_local char broker_refusal[160];
 
 void file_calls_use_broker(const char *socket_path, bool (*is_brokered)(const char *path))
 {

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <glob.h>
-#include <stdbool.h>
 
 /* Returns whether any path below `dir` matches. If so, the caller frees *out with globfree. */
 bool file_glob_find(const char *dir, const char *pattern, glob_t *out);

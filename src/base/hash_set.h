@@ -5,7 +5,6 @@
  * The iteration order is arbitrary and differs between processes. The set is not thread-safe. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

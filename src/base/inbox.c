@@ -50,7 +50,7 @@ struct drain {
     const struct budget *budget; /* The limit, or NULL if there is none. */
     bool has_yielded;
 };
-static _Thread_local struct drain current_drain;
+static thread_local struct drain current_drain;
 
 bool inbox_task_yields(void)
 {

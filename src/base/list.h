@@ -5,8 +5,6 @@
 #include "base/mem.h"
 #include "base/work.h"
 
-#include <stdbool.h>
-
 struct list {
     struct list *next, *prev;
 };

@@ -2,7 +2,6 @@
  * virtual machine, faulting in memory can take longer than all the work that is done on it. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Returns whether mem_use_huge_pages has taken effect. Only then does it pay to allocate a large buffer before it is

@@ -8,8 +8,6 @@
 
 #include "base/map.h"
 
-#include <stdbool.h>
-
 /* Six levels are enough, because 64 to the power of 6 exceeds the range of a uint32_t. */
 enum { NUMBER_POOL_LEVELS = 6 };
 #define NUMBER_POOL_NONE UINT32_MAX

@@ -2,8 +2,6 @@
  * the descriptors that the process needs for its own files. */
 #pragma once
 
-#include <stdbool.h>
-
 /* Raises the soft limit on open files to the hard limit, and returns that limit. */
 unsigned open_files_raise(void);
 /* Returns how many file descriptors may be used for connections. */

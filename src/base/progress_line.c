@@ -26,7 +26,7 @@ static struct {
     uint64_t done, total, began_ms, due_ms;
     bool is_drawn;
 } progress = {.lock = PTHREAD_MUTEX_INITIALIZER, .ended = PTHREAD_COND_INITIALIZER};
-static __thread bool owns_progress;
+static thread_local bool owns_progress;
 
 /* The thread takes no lock of stdio or of the allocator, which a forked child could inherit. */
 static bool progress_line_write(const char *text)

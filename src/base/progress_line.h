@@ -6,7 +6,6 @@
  * reader of a pipe may be a pager. It belongs to the first thread that asks for it, and never to a forked child. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct progress_step {

@@ -1,5 +1,7 @@
 #include "base/rate_limit.h"
 
+#include <stdckdint.h>
+
 struct rate_limit rate_limit_full(uint64_t per_s, uint64_t burst)
 {
     return (struct rate_limit){.per_s = per_s, .burst = burst, .thousandths = burst * 1000};
@@ -8,7 +10,7 @@ struct rate_limit rate_limit_full(uint64_t per_s, uint64_t burst)
 uint64_t rate_limit_available(struct rate_limit *r, uint64_t now_ms)
 {
     uint64_t missing = r->burst * 1000 - r->thousandths, gained;
-    bool overflow = __builtin_mul_overflow(now_ms - r->filled_ms, r->per_s, &gained);
+    bool overflow = ckd_mul(&gained, now_ms - r->filled_ms, r->per_s);
     r->thousandths += overflow || gained > missing ? missing : gained;
     r->filled_ms = now_ms;
     return r->thousandths / 1000;

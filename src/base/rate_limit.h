@@ -5,7 +5,6 @@
  * thread-safe. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct rate_limit {

@@ -21,8 +21,8 @@ static int64_t real_wall_ms(struct host *h)
 /* Each generated pod name needs only a few random bytes, so the bytes are fetched from the system in batches. */
 static void real_random(struct host *h, void *bytes, size_t n)
 {
-    static _Thread_local unsigned char pool[1024];
-    static _Thread_local size_t left;
+    static thread_local unsigned char pool[1024];
+    static thread_local size_t left;
     (void)h;
     if (n > sizeof pool) {
         randombytes_buf(bytes, n);
@@ -42,7 +42,7 @@ static void real_random(struct host *h, void *bytes, size_t n)
  * machine, and the time covers uncounted code, page faults and a machine that is short of CPU time. */
 static uint64_t real_cost(struct host *h)
 {
-    static _Thread_local uint64_t cost, last_work, last_us;
+    static thread_local uint64_t cost, last_work, last_us;
     (void)h;
     uint64_t work = work_done(), now_us = clock_now_us();
     uint64_t counted = work - last_work, elapsed = (now_us - last_us) * WORK_PER_US;

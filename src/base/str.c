@@ -3,6 +3,8 @@
 #include "base/mem.h"
 #include "base/work.h"
 
+#include <stdckdint.h>
+
 int str_cmp(struct str a, struct str b)
 {
     work_add(WORK_STEP);
@@ -44,8 +46,8 @@ bool str_to_u64(struct str text, uint64_t *out)
     uint64_t value = 0;
     for (size_t i = 0; i < text.n; i++) {
         if (text.p[i] < '0' || text.p[i] > '9') return false;
-        if (__builtin_mul_overflow(value, 10, &value)) return false;
-        if (__builtin_add_overflow(value, (uint64_t)(text.p[i] - '0'), &value)) return false;
+        if (ckd_mul(&value, value, 10)) return false;
+        if (ckd_add(&value, value, (uint64_t)(text.p[i] - '0'))) return false;
     }
     *out = value;
     return true;

@@ -11,7 +11,6 @@
 #include "base/must_check.h"
 #include "base/work.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

@@ -5,7 +5,7 @@
 enum { STACK_BYTES = 64 * 1024 };
 
 bool wipe_when_freed;
-_Thread_local bool wipe_paused;
+thread_local bool wipe_paused;
 
 void buf_wipe(struct buf *b)
 {

@@ -8,14 +8,12 @@
 
 #include "base/buf.h"
 
-#include <stdbool.h>
-
 /* Makes free() overwrite memory. A master sets it before starting any threads. Other programs leave it unset and avoid
  * the cost. */
 extern bool wipe_when_freed;
 /* While this is true, free() overwrites nothing on this thread. Set it around calls that free no object values, or only
  * encrypted ones. */
-extern _Thread_local bool wipe_paused;
+extern thread_local bool wipe_paused;
 
 /* Empties the buffer like buf_clear, but overwrites its contents first. */
 void buf_wipe(struct buf *b);

@@ -1,3 +1,3 @@
 #include "base/work.h"
 
-__thread uint64_t work_counter;
+thread_local uint64_t work_counter;

@@ -19,7 +19,7 @@ enum {
 };
 
 /* Only the owning thread writes this counter. Another thread may read it atomically through a pointer. */
-extern __thread uint64_t work_counter __attribute__((tls_model("local-exec")));
+extern thread_local uint64_t work_counter __attribute__((tls_model("local-exec")));
 
 /* Returns the work that this thread has done since it started. */
 static inline uint64_t work_done(void)

@@ -5,7 +5,6 @@
  *     return error_set(err, E_TIMEOUT, ...); */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define POLLING_FOREVER UINT64_MAX

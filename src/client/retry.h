@@ -2,8 +2,6 @@
  * effect or is idempotent. This code does no I/O. */
 #pragma once
 
-#include <stdbool.h>
-
 struct retry_attempt {
     bool is_write, is_idempotent;
     /* The error if no usable response arrived. It is E_UNKNOWN if the server may have executed a write. */

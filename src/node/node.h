@@ -8,7 +8,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* If this file is in the node's directory when the agent gets SIGTERM, the agent terminates its pods as it does when

@@ -1,8 +1,6 @@
 /* Options for masters that are far behind. Both are off until they are set, and may change at any time. */
 #pragma once
 
-#include <stdbool.h>
-
 struct quorum;
 
 struct catch_up_options {

@@ -73,8 +73,6 @@
 #include "base/error.h"
 #include "base/str.h"
 
-#include <stdbool.h>
-
 struct histogram;
 struct store;
 

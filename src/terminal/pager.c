@@ -41,7 +41,7 @@ static FILE *pager_start(void)
     /* These flags make less exit if the text fits on one screen, show colors, and leave the text on the screen. */
     setenv("LESS", "FRX", 0);
     setenv("LV", "-c", 0);
-    return popen(pager, "w"); // NOLINT(cert-env33-c): the user's own command
+    return popen(pager, "w"); // NOLINT: the user's own command, which setenv does not free
 }
 
 void output_show(struct str text)

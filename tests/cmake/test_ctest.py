@@ -24,4 +24,4 @@ class CTest(unittest.TestCase):
         done = ctest("--tests-regex", "^unit/(base/map|kube/cel_table)$", "--verbose")
         self.assertEqual(done.returncode, 0, done.stdout)
         self.assertIn("[  PASSED  ]", done.stdout)
-        self.assertIn("0 tests failed out of 2", done.stdout)
+        self.assertIn("100% tests passed out of 2", done.stdout)

@@ -73,17 +73,17 @@ def print_missed(file: pathlib.Path, lines: Lines) -> None:
 
 def main() -> None:
     build, wanted = pathlib.Path(sys.argv[1]), [pathlib.Path(file).resolve() for file in sys.argv[2:]]
-    if not shutil.which("llvm-cov"):
-        sys.exit("The coverage needs llvm-cov. Install the package llvm.")
+    if not shutil.which("llvm-cov-22"):
+        sys.exit("The coverage needs llvm-cov. Install the package llvm-22.")
     areas = read_areas()
     fuzzers = sorted({fuzzer for area in areas for fuzzer in area.fuzzers})
     with tempfile.TemporaryDirectory() as folder:
         profiles, merged = [pathlib.Path(folder, fuzzer) for fuzzer in fuzzers], pathlib.Path(folder, "merged")
         for fuzzer, profile in zip(fuzzers, profiles):
             run_inputs(build, fuzzer, profile)
-        subprocess.run(["llvm-profdata", "merge", "-o", merged, *profiles], check=True)
+        subprocess.run(["llvm-profdata-22", "merge", "-o", merged, *profiles], check=True)
         # Each program has all the files, so any of them serves.
-        ran = read_lcov(subprocess.run(["llvm-cov", "export", "-format=lcov", f"-instr-profile={merged}",
+        ran = read_lcov(subprocess.run(["llvm-cov-22", "export", "-format=lcov", f"-instr-profile={merged}",
                                         build / f"tests/cover_{fuzzers[0]}"],
                                        stdout=subprocess.PIPE, text=True, check=True).stdout)
     print_table(areas, ran)

@@ -90,8 +90,8 @@ def parse_tracefile(text: str) -> dict[str, Source]:
 
 def export(profile: pathlib.Path, objects: Iterable[pathlib.Path], *options: str) -> dict[str, Source]:
     first, *others = objects
-    done = subprocess.run(["llvm-cov", "export", "-format=lcov", "-skip-functions", f"-instr-profile={profile}", first,
-                           *(f"-object={each}" for each in others), *options], cwd=FOLDER, capture_output=True,
+    done = subprocess.run(["llvm-cov-22", "export", "-format=lcov", "-skip-functions", f"-instr-profile={profile}",
+                           first, *(f"-object={each}" for each in others), *options], cwd=FOLDER, capture_output=True,
                           text=True)
     if done.returncode:
         raise RuntimeError(f"llvm-cov failed for {profile}: {done.stderr}")
@@ -143,7 +143,7 @@ def report(suite: list[Job]) -> str:
     if not files:
         return "No test has left counts."
     profile = FOLDER / "all.profdata"
-    subprocess.run(["llvm-profdata", "merge", "-sparse", "-o", profile, *files], check=True)
+    subprocess.run(["llvm-profdata-22", "merge", "-sparse", "-o", profile, *files], check=True)
     objects = sorted(map(object_of, compile_commands(FOLDER).values()))
     sources = {path: with_countable_branches(path, source) for path, source in export(profile, objects).items()}
     TRACEFILE.write_text("".join(tracefile(sources)))

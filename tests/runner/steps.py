@@ -46,7 +46,7 @@ FOLDERS = {  # the command that builds into each, and the steps that it needs
     "release": (("scripts/build", "build", "-DCMAKE_BUILD_TYPE=Release"), ("setup/packages", "setup/ui")),
     "sanitized": (("scripts/build-sanitized",), ("setup/clang", "setup/ui")),
     "threads": (("scripts/build-sanitized", "--threads"), ("setup/clang", "setup/ui")),
-    "coverage": (("env", "CC=clang", "CXX=clang++", "scripts/build", "build/coverage", "-DLOGSHIP_COVERAGE=ON",
+    "coverage": (("env", "CC=clang-22", "CXX=clang++-22", "scripts/build", "build/coverage", "-DLOGSHIP_COVERAGE=ON",
                   "-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_C_FLAGS_DEBUG=-O1", "-DCMAKE_CXX_FLAGS_DEBUG=-O1"),
                  ("setup/clang", "setup/ui")),
     "reach": ((sys.executable, "tests/runner/mutation.py", "prepare"), ("setup/coverage",)),

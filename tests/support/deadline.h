@@ -2,7 +2,6 @@
  * nothing about speed, and time that the process spends waiting for a CPU does not count towards it. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { DEADLINE_S = 60 };

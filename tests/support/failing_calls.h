@@ -5,8 +5,6 @@
  * rename is its target. Calls on pipes and sockets never fail. */
 #pragma once
 
-#include <stdbool.h>
-
 struct failing_calls {
     /* The calls that count, in the syntax of fnmatch with FNM_EXTMATCH. NULL means all. */
     const char *pattern;

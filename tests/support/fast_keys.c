@@ -7,7 +7,6 @@
 #include <openssl/evp.h>
 #include <openssl/param_build.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <string.h>
 
 enum { KEY_BITS = 2048, EXPONENT = 65537, DIVISOR_MAX = 250 };
@@ -71,7 +70,7 @@ static EVP_PKEY *make_rsa_key(void)
 /* The macros EVP_RSA_gen and EVP_EC_gen call this function. Other types of keys have no further argument. */
 EVP_PKEY *EVP_PKEY_Q_keygen(OSSL_LIB_CTX *library, const char *properties, const char *type, ...)
 {
-    __typeof__(EVP_PKEY_Q_keygen) *real = dlsym(RTLD_NEXT, "EVP_PKEY_Q_keygen");
+    typeof(EVP_PKEY_Q_keygen) *real = dlsym(RTLD_NEXT, "EVP_PKEY_Q_keygen");
     /* Python may load OpenSSL privately, where neither RTLD_NEXT nor this library's own calls find it. */
     if (!real) real = dlsym(dlopen("libcrypto.so.3", RTLD_LAZY | RTLD_GLOBAL), "EVP_PKEY_Q_keygen");
     assert(real);

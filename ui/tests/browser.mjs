@@ -35,7 +35,7 @@ async function typeAndEnd(input, { end, afterMs }) {
   await pause(afterMs);
   if (end === "mousedown") document.querySelector("[role=option]").dispatchEvent(new MouseEvent(end));
   else input.dispatchEvent(new KeyboardEvent("keydown", { key: end }));
-  for (const until = Date.now() + 300; Date.now() < until; );
+  for (const until = Date.now() + 300; Date.now() < until;);
   await pause(50);
 }
 

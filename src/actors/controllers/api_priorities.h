@@ -4,8 +4,6 @@
 
 #include "base/str.h"
 
-#include <stdbool.h>
-
 struct api_priority {
     int group, version;
 };

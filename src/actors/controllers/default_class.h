@@ -1,8 +1,6 @@
 /* Tells how far the controller of the default StorageClass has come. */
 #pragma once
 
-#include <stdbool.h>
-
 struct world;
 
 /* Returns whether the class has ever been created. Somebody may have deleted it since. */

@@ -2,7 +2,6 @@
  * quiet cluster waits for no timer. All times are monotonic. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct system;

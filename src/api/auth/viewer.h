@@ -4,8 +4,6 @@
 
 #include "base/str.h"
 
-#include <stdbool.h>
-
 struct kind;
 struct request;
 struct viewer;

@@ -5,8 +5,6 @@
 #include "base/buf.h"
 #include "base/str.h"
 
-#include <stdbool.h>
-
 /* The rewriter's state. At the start of a page, all fields except put_link and ctx must be zero. */
 struct html_links {
     void (*put_link)(void *ctx, struct str link, struct buf *out);

@@ -12,8 +12,8 @@ struct part_json {
 /* The cache maps a part's address to its struct part_json. The limit also counts the parts, which
  * the cache may be the last to hold. */
 enum { PART_JSON_BYTES_MAX = 8 << 20 };
-static _Thread_local struct map part_jsons;
-static _Thread_local size_t part_json_bytes;
+static thread_local struct map part_jsons;
+static thread_local size_t part_json_bytes;
 
 void part_json_forget(void)
 {

@@ -21,8 +21,8 @@ struct fragment {
 enum { FRAGMENTS = 512, FRAGMENT_DOC_MAX = 64 * 1024, FRAGMENTS_BYTES_MAX = 16 << 20 };
 
 /* The cache is direct-mapped, so each document has one possible entry and evicts whatever is there. */
-static _Thread_local struct fragment fragments[FRAGMENTS];
-static _Thread_local size_t fragments_bytes;
+static thread_local struct fragment fragments[FRAGMENTS];
+static thread_local size_t fragments_bytes;
 
 /* The document counts too, because the cache may be the last to hold it. */
 static size_t fragment_bytes(const struct fragment *f)

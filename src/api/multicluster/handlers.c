@@ -128,7 +128,7 @@ static void exports_done(struct gate_query *query, int status)
 static bool reader_may_ask(const struct digest *token)
 {
     enum { BUCKETS = 256, PER_S = 5, BURST = 10 };
-    static _Thread_local struct rate_limit buckets[BUCKETS];
+    static thread_local struct rate_limit buckets[BUCKETS];
     struct rate_limit *bucket = &buckets[token->lane[0] % BUCKETS];
     if (!bucket->per_s) *bucket = rate_limit_full(PER_S, BURST);
     return rate_limit_take(bucket, clock_now_ms());

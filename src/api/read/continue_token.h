@@ -6,8 +6,6 @@
 #include "base/buf.h"
 #include "base/str.h"
 
-#include <stdbool.h>
-
 /* A special value of a token's revision: the list continues in whatever state is the newest at that time. */
 #define CONTINUE_NEWEST INT64_MAX
 

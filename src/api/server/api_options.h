@@ -1,7 +1,6 @@
 /* The options with which an API server instance is started (see api/api.h). */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

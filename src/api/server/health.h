@@ -1,8 +1,6 @@
 /* Lets a master that lacks the usual controllers define when it is ready. */
 #pragma once
 
-#include <stdbool.h>
-
 struct world;
 
 /* If this is not NULL, it replaces the readiness check for the initial objects. It must be set before any thread

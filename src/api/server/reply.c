@@ -202,7 +202,7 @@ void reply_scale(struct request *r, struct object *o)
     reply_json(r, 200, &json);
 }
 
-static _Thread_local struct {
+static thread_local struct {
     const struct request *request;
     bool has_status;
 } reply_withheld;

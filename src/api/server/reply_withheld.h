@@ -1,8 +1,6 @@
 /* Lets a handler try a synchronous step whose failure is not final. */
 #pragma once
 
-#include <stdbool.h>
-
 struct request;
 
 /* Discards the request's Status responses until reply_withheld_end, which must be called before control returns to the

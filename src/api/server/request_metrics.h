@@ -6,8 +6,6 @@
 #include "base/activity.h"
 #include "base/buf.h"
 
-#include <stdbool.h>
-
 struct probe_metrics;
 struct request;
 struct request_metrics;

@@ -5,7 +5,6 @@
  * a quarter of the time is still spent in waits of the full length. This code does no I/O. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct idle_limit {

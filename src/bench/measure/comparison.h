@@ -5,8 +5,6 @@
 #include "base/error.h"
 #include "proto/record/record.h"
 
-#include <stdbool.h>
-
 struct summary {
     bool known; /* False if no round reported this result. */
     double median, min, max;

@@ -5,7 +5,6 @@
 #include "proto/record/record.h"
 
 #include <math.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

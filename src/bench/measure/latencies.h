@@ -1,7 +1,6 @@
 /* Summarizes measured durations as their median, 99th percentile and maximum. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <uv.h>
 

@@ -4,7 +4,6 @@
 #include "actors/scheduler/ranking/scoring_strategy.h"
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct placement_request {

@@ -1,7 +1,6 @@
 /* Computes scheduling throughput from the times at which pods were seen to be bound. This code does no I/O. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

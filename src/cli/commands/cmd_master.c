@@ -53,7 +53,7 @@ static void large_pages_use(int argc, char **argv)
 
 /* The master replaces its own process, so that it changes its role also where nothing would restart it. LMDB opens its
  * files without O_CLOEXEC. */
-static _Noreturn void start_again(int argc, char **argv)
+[[noreturn]] static void start_again(int argc, char **argv)
 {
     close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
     program_start_again(argc, argv);

@@ -2,7 +2,6 @@
  * skipped. This module does no I/O. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

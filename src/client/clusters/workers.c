@@ -74,7 +74,8 @@ static int connect_site(struct past_cli *p, struct site_report *r, int reports)
     return rc;
 }
 
-static _Noreturn void run_worker(const struct worker_pool *pool, const struct site *s, int reports)
+[[noreturn]] static void run_worker(const struct worker_pool *pool, const struct site *s,
+                                    int reports)
 {
     struct past_cli *p = pool->past;
     struct site_report r = {0};

@@ -1,7 +1,6 @@
 /* Decides when `what-broke --watch` repeats the diagnosis, which is expensive for a master. It does no I/O. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* All times are monotonic, in milliseconds. */

@@ -1,8 +1,6 @@
 /* Opens a URL in the user's browser, if there is one. */
 #pragma once
 
-#include <stdbool.h>
-
 struct uv_loop_s;
 
 /* Returns false if there is no graphical session or the browser cannot be launched.

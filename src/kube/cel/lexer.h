@@ -5,8 +5,6 @@
 #include "base/arena.h"
 #include "base/str.h"
 
-#include <stdbool.h>
-
 enum cel_token_kind {
     CEL_TOKEN_END,
     CEL_TOKEN_NAME,

@@ -3,6 +3,8 @@
 #include "kube/cel/container.h"
 #include "kube/cel/equality.h"
 
+#include <stdckdint.h>
+
 /* Returns all items as an array. For a constructed list, this is the list's own array and not a copy. */
 static const struct cel_value *items_of(struct cel_run *run, struct cel_value list)
 {
@@ -106,10 +108,10 @@ static struct cel_value add_number(struct cel_run *run, struct cel_value a, stru
     if (a.kind != b.kind) return cel_fail(run, "no such overload");
     if (a.kind == CEL_DOUBLE) return cel_double(a.d + b.d);
     if (a.kind == CEL_UINT) {
-        overflow = __builtin_add_overflow(a.u, b.u, &a.u);
+        overflow = ckd_add(&a.u, a.u, b.u);
         return overflow ? cel_fail(run, "unsigned integer overflow") : a;
     }
-    overflow = __builtin_add_overflow(a.i, b.i, &a.i);
+    overflow = ckd_add(&a.i, a.i, b.i);
     return overflow ? cel_fail(run, a.kind == CEL_INT ? "integer overflow" : "duration overflow")
                     : a;
 }

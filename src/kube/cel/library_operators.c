@@ -6,6 +6,7 @@
 #include "kube/cel/time.h"
 
 #include <math.h>
+#include <stdckdint.h>
 
 #define OVERFLOW_INT  "integer overflow"
 #define OVERFLOW_UINT "unsigned integer overflow"
@@ -74,21 +75,21 @@ static struct cel_value add_int(CEL_CALL)
 {
     /* Copying the operand keeps its kind, because this function also adds durations. */
     struct cel_value r = args[0];
-    if (!__builtin_add_overflow(args[0].i, args[1].i, &r.i)) return r;
+    if (!ckd_add(&r.i, args[0].i, args[1].i)) return r;
     return cel_fail(run, r.kind == CEL_INT ? OVERFLOW_INT : OVERFLOW_SPAN);
 }
 
 static struct cel_value subtract_int(CEL_CALL)
 {
     struct cel_value r = args[0];
-    if (!__builtin_sub_overflow(args[0].i, args[1].i, &r.i)) return r;
+    if (!ckd_sub(&r.i, args[0].i, args[1].i)) return r;
     return cel_fail(run, r.kind == CEL_INT ? OVERFLOW_INT : OVERFLOW_SPAN);
 }
 
 static struct cel_value multiply_int(CEL_CALL)
 {
     int64_t r;
-    if (__builtin_mul_overflow(args[0].i, args[1].i, &r)) return cel_fail(run, OVERFLOW_INT);
+    if (ckd_mul(&r, args[0].i, args[1].i)) return cel_fail(run, OVERFLOW_INT);
     return cel_int(r);
 }
 
@@ -109,21 +110,21 @@ static struct cel_value modulo_int(CEL_CALL)
 static struct cel_value add_uint(CEL_CALL)
 {
     uint64_t r;
-    if (__builtin_add_overflow(args[0].u, args[1].u, &r)) return cel_fail(run, OVERFLOW_UINT);
+    if (ckd_add(&r, args[0].u, args[1].u)) return cel_fail(run, OVERFLOW_UINT);
     return cel_uint(r);
 }
 
 static struct cel_value subtract_uint(CEL_CALL)
 {
     uint64_t r;
-    if (__builtin_sub_overflow(args[0].u, args[1].u, &r)) return cel_fail(run, OVERFLOW_UINT);
+    if (ckd_sub(&r, args[0].u, args[1].u)) return cel_fail(run, OVERFLOW_UINT);
     return cel_uint(r);
 }
 
 static struct cel_value multiply_uint(CEL_CALL)
 {
     uint64_t r;
-    if (__builtin_mul_overflow(args[0].u, args[1].u, &r)) return cel_fail(run, OVERFLOW_UINT);
+    if (ckd_mul(&r, args[0].u, args[1].u)) return cel_fail(run, OVERFLOW_UINT);
     return cel_uint(r);
 }
 
@@ -195,9 +196,8 @@ static struct cel_value subtract_duration(CEL_CALL)
 static struct cel_value subtract_time(CEL_CALL)
 {
     int64_t ns;
-    if (__builtin_mul_overflow(args[0].time.unix_s - args[1].time.unix_s, (int64_t)1000000000,
-                               &ns) ||
-        __builtin_add_overflow(ns, (int64_t)args[0].time.ns - args[1].time.ns, &ns))
+    if (ckd_mul(&ns, args[0].time.unix_s - args[1].time.unix_s, (int64_t)1000000000) ||
+        ckd_add(&ns, ns, (int64_t)args[0].time.ns - args[1].time.ns))
         return cel_fail(run, OVERFLOW_SPAN);
     return cel_duration(ns);
 }

@@ -5,6 +5,7 @@
 
 #include <ctype.h>
 #include <math.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 
 typedef __int128 wide;
@@ -49,9 +50,9 @@ static void scale(struct cel_quantity *q, int binary, int decimal)
 {
     q->about = ldexp(q->about, binary) * pow(10, decimal);
     for (; decimal < 0 && q->nano; decimal++) q->nano = q->nano / 10 + (q->nano % 10 != 0);
-    for (; binary > 0; binary--) q->too_large |= __builtin_mul_overflow(q->nano, (wide)2, &q->nano);
+    for (; binary > 0; binary--) q->too_large |= ckd_mul(&q->nano, q->nano, (wide)2);
     for (; decimal > 0 && !q->too_large && q->nano; decimal--)
-        q->too_large |= __builtin_mul_overflow(q->nano, (wide)10, &q->nano);
+        q->too_large |= ckd_mul(&q->nano, q->nano, (wide)10);
 }
 
 /* Parses a quantity. Returns NULL on success, or else an error message. */
@@ -187,7 +188,7 @@ static struct cel_value add(struct cel_run *run, const struct cel_value *args, i
         other = (struct cel_quantity){(wide)args[1].i * 1000000000, (double)args[1].i, false};
     }
     q.too_large |= other.too_large;
-    q.too_large |= __builtin_add_overflow(q.nano, sign * other.nano, &q.nano);
+    q.too_large |= ckd_add(&q.nano, q.nano, sign * other.nano);
     q.about = q.too_large ? q.about + sign * other.about : (double)q.nano / 1e9;
     if (q.too_large) q.nano = q.about < 0 ? -WIDE_MAX : WIDE_MAX;
     return make(run, q);

@@ -3,6 +3,7 @@
 #include "kube/cel/parser_internal.h"
 
 #include <errno.h>
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -52,7 +53,7 @@ static struct cel_node *parse_number(struct parser *p, bool minus)
     errno = 0;
     if (kind == CEL_TOKEN_DOUBLE) {
         n->value = cel_double(strtod(digits + !minus, NULL));
-        if (errno == ERANGE && n->value.d != 0 && n->value.d - n->value.d != 0)
+        if (errno == ERANGE && isinf(n->value.d))
             return parser_fail(p, n->at, "invalid double literal");
     } else {
         bool hex = t.n > 1 && t.p[1] == 'x';

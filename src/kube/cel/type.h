@@ -9,8 +9,6 @@
 #include "base/arena.h"
 #include "base/buf.h"
 
-#include <stdbool.h>
-
 enum cel_kind {
     CEL_DYN, /* The actual type is known only when the expression runs. */
     CEL_NULL,

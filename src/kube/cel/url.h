@@ -4,8 +4,6 @@
 #include "base/buf.h"
 #include "base/str.h"
 
-#include <stdbool.h>
-
 /* The parts of a URL such as "https://user@[::1]:80/a?b=c#d". They are slices of the text and are not unescaped. */
 struct cel_url {
     struct str scheme;

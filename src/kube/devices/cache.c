@@ -1,7 +1,5 @@
 #include "kube/devices/cache.h"
 
-#include <stdalign.h>
-
 struct cache_entry {
     struct list link;
     struct digest key;

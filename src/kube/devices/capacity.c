@@ -2,6 +2,8 @@
 
 #include "proto/scalar/quantity.h"
 
+#include <stdckdint.h>
+
 int64_t device_amount(struct mp quantity)
 {
     int64_t milli;
@@ -26,8 +28,7 @@ static bool share_round_to_range(struct mp range, struct device_share *share)
         *share = min;
     } else if (step.amount) {
         int64_t over = (share->amount - min.amount) % step.amount;
-        if (over && __builtin_add_overflow(share->amount, step.amount - over, &share->amount))
-            return false;
+        if (over && ckd_add(&share->amount, share->amount, step.amount - over)) return false;
         share->like = step.like;
     }
     return max.type != MP_STR || share->amount <= device_amount(max);

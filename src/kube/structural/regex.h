@@ -6,7 +6,6 @@
 #include "base/error.h"
 #include "base/str.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct regex;

@@ -28,7 +28,7 @@ static void *request_begin(union netlink_request *r, unsigned type, unsigned fla
 /* Sends the request, and passes the response to `read`, which may be NULL. Returns 0 or an errno value. */
 static int request_send(const union netlink_request *r, mnl_cb_t read, void *data)
 {
-    _Alignas(struct nlmsghdr) char response[RESPONSE_MAX];
+    alignas(struct nlmsghdr) char response[RESPONSE_MAX];
     struct mnl_socket *socket = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC);
     if (!socket) return errno;
     ssize_t n = mnl_socket_sendto(socket, r->bytes, r->header.nlmsg_len);

@@ -4,8 +4,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* Creates the file and its directories if they are missing. Returns an error if it cannot be written, is among the
  * master's own data, is not a regular file, or holds something other than audit events. */
 int audit_path_prepare(const char *path, const char *data_dir, struct error *err);

@@ -6,7 +6,6 @@
 #include "base/buf.h"
 
 #include <pthread.h>
-#include <stdbool.h>
 
 /* A batch is complete once its events have this size, however few they are. */
 enum { AUDIT_BATCH_BYTES = 8 << 20 };

@@ -125,7 +125,7 @@ static void core_gate_past(struct gate *gate, struct past_query *q)
 
 const char *core_member_name(struct core *core, uint64_t id)
 {
-    static _Thread_local char name[32];
+    static thread_local char name[32];
     uint64_t holder = quorum_member(core->quorum, id);
     if (!holder) return "";
     snprintf(name, sizeof name, "m%llu", (unsigned long long)holder);

@@ -7,7 +7,6 @@
 #include "base/list.h"
 #include "base/str.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct core;

@@ -1,7 +1,6 @@
 /* What other jobs of a master need to know about erasure_job.c. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct erasure_job;

@@ -6,7 +6,6 @@
 
 #include "base/buf.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct advice; /* Defined in api/server/advice.h. */

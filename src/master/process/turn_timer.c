@@ -9,7 +9,7 @@
 /* At this rate, a loop with many short turns still moves the timer before it expires. */
 enum { MOVES_PER_S = 25, MOVES_BURST = 10 };
 
-static __thread struct turn_timer *own_turn_timer;
+static thread_local struct turn_timer *own_turn_timer;
 
 static void turn_timer_set(struct turn_timer *t, long ms)
 {

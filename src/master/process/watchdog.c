@@ -21,7 +21,7 @@ enum {
     LONG_STALL_US = 1000 * 1000,
 };
 
-_Static_assert(2 * TURN_LOOK_MS <= STALL_MS, "every stall is sampled");
+static_assert(2 * TURN_LOOK_MS <= STALL_MS, "every stall is sampled");
 
 struct watched_loop {
     struct watched_loop *next;

@@ -10,7 +10,6 @@
 #include "base/buf.h"
 #include "net/tls/node_client.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

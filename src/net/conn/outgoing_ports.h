@@ -1,7 +1,5 @@
 /* Reads the ephemeral port range, from which the kernel assigns local ports to outgoing connections. */
 #pragma once
 
-#include <stdbool.h>
-
 /* Stores the first and last ephemeral port. Returns false if the range cannot be read. */
 bool outgoing_ports(unsigned *first, unsigned *last);

@@ -7,7 +7,6 @@
 
 #include "base/str.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The maximum number of consecutive bytes that are not part of the body: the head, a chunk's size line, or the

@@ -8,8 +8,6 @@
 
 #include "net/tls/tls.h"
 
-#include <stdbool.h>
-
 struct conn;
 struct http_client;
 struct http_dial; /* The state of one connection that a dialer is opening. */

@@ -5,8 +5,6 @@
 #include "base/buf.h"
 #include "base/error.h"
 
-#include <stdbool.h>
-
 enum { PROXY_SOCKS_TEXT_MAX = 255 }; /* The limit for a host, a user and a password. */
 
 struct proxy_login {

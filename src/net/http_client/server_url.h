@@ -4,8 +4,6 @@
 #include "base/buf.h"
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* The parts of a server URL such as "https://host:6443/prefix". */
 struct server_url {
     bool secure;

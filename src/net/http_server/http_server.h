@@ -32,7 +32,6 @@
 #include "base/buf.h"
 #include "net/tls/tls.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct http_server;

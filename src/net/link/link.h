@@ -23,7 +23,6 @@
 
 #include "net/tls/tls.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

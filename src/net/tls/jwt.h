@@ -8,8 +8,6 @@
 #include "base/error.h"
 #include "base/str.h"
 
-#include <stdbool.h>
-
 struct jwt_key;
 
 /* Generates a 2048-bit RSA key and writes it to `file` in PEM format with mode 0600. The file must not exist yet. */

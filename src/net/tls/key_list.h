@@ -6,8 +6,6 @@
 #include "base/buf.h"
 #include "base/error.h"
 
-#include <stdbool.h>
-
 enum { KEY_LIST_KEYS = 8, KEY_LIST_CERTIFICATES = 64 };
 /* The buffer size for a key ID, which is the SHA-256 of the public key in hexadecimal. */
 enum { KEY_ID_TEXT = 65 };

@@ -5,7 +5,6 @@
 #include "base/error.h"
 
 #include <openssl/x509.h>
-#include <stdbool.h>
 
 /* A path from which OpenSSL can read a PEM file. OpenSSL cannot read files that have a byte-order mark or are in
  * UTF-16. For such a file, and for a pipe, `path` refers to a converted copy in memory. Otherwise it is the original

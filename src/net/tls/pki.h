@@ -5,8 +5,6 @@
 #include "base/error.h"
 #include "base/str.h"
 
-#include <stdbool.h>
-
 /* Creates a CA that is valid for ten years, and writes it to `cert_file` and `key_file`. The key file gets mode
  * 0600. */
 int pki_make_ca(const char *cert_file, const char *key_file, const char *common_name,

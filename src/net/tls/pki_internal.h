@@ -2,7 +2,6 @@
 #pragma once
 
 #include <openssl/x509v3.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

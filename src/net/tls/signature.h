@@ -6,8 +6,6 @@
 #include "base/error.h"
 #include "base/str.h"
 
-#include <stdbool.h>
-
 struct signature_key;
 
 MUST_CHECK int signature_key_load_private(struct signature_key **out, const char *file,

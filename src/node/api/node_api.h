@@ -10,8 +10,6 @@
 #include "base/error.h"
 #include "base/str.h"
 
-#include <stdbool.h>
-
 struct api_cache;
 struct node_api;
 struct tls_config;

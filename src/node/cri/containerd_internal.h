@@ -14,7 +14,6 @@
 #include "node/cri/containerd.h"
 #include "node/cri/cri.h"
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #define STABLE_SOCKET "/run/logship/containerd.sock"

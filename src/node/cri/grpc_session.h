@@ -4,8 +4,6 @@
 
 #include "node/cri/grpc.h"
 
-#include <stdbool.h>
-
 struct grpc_session;
 /* Creates the session for one call. request->timeout_ms is sent to the server as the call's deadline. */
 struct grpc_session *grpc_session_new(const struct grpc_request *request);

@@ -17,8 +17,6 @@
  * A failed call or a missing driver does not change the state, because the job of the state is simply retried. */
 #pragma once
 
-#include <stdbool.h>
-
 /* The states start at 1, so that 0 can mean "no transition" in the table. */
 enum csi_use_state {
     CSI_USE_REQUESTED = 1, /* The pod needs the volume, and no record is known to be on disk. */

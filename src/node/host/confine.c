@@ -165,7 +165,7 @@ int confine_process(struct confinement *out, struct error *err)
     }
     /* This directory only describes the process's own descriptors. It exists on a full or read-only disk too, and
      * nobody can add a file to it. */
-    out->hides_files = !chdir("/proc/self/fdinfo") && !chroot(".");
+    out->hides_files = !chdir("/proc/self/fdinfo") && !chroot(".") && !chdir("/");
     /* A change of the user resets the two settings, so they follow it. */
     if (!privileges_drop() || prctl(PR_SET_DUMPABLE, 0L, 0L, 0L, 0L) ||
         prctl(PR_SET_PDEATHSIG, (long)SIGKILL, 0L, 0L, 0L))

@@ -3,8 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* The user and group ID of a confined process. It needs no entry in /etc/passwd. It is not that of `nobody`, which
  * HAProxy and many pods use, because processes of one user can signal each other. Debian reserves this range, systemd
  * allocates nothing from it, and it exists on a machine that is itself a container with 65,536 IDs. */

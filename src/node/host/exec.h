@@ -6,8 +6,6 @@
 #include "base/buf.h"
 #include "base/error.h"
 
-#include <stdbool.h>
-
 struct exec_options {
     /* A NULL-terminated array of "NAME=value" variables to add to the inherited environment, or NULL. */
     const char *const *env;

@@ -1,7 +1,6 @@
 /* Measures file systems, and the space that a directory takes in its file system. The functions block. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct fs_usage {

@@ -6,8 +6,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* Returns whether the directory has a kubelet.sock that no agent has created. */
 bool kubelet_socket_is_foreign(const char *dir);
 /* Creates the directory, removes all sockets in it, and stores a new listening socket in *fd. Plugins register again

@@ -4,8 +4,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* Returns false if no process on this machine holds this lock file and listens on a TCP port. The copy of a lock file
  * has no holder, although it names a process. A process that cannot be examined counts as the holder. */
 bool listeners_holder_may_serve(const char *lock_file);

@@ -25,7 +25,7 @@ bool own_process_is_supervised(void);
 /* Appends a msgpack map that describes the process, apart from the installed program. */
 void own_process_describe(struct buf *out);
 /* Exits so that systemd starts the installed program, or else replaces the process with it. */
-_Noreturn void own_process_restart(void);
+[[noreturn]] void own_process_restart(void);
 
 struct installed_program {
     struct program_version version;

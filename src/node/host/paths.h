@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "base/str.h"
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Appends the contents of the file to *out. Returns E_NOTFOUND if the file does not exist, and E_IO for other

@@ -4,8 +4,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* Renames `from` to `to` and makes `from` a symbolic link to `target`, in one atomic step. Open files and the mounts of
  * containers are not affected. It fails if `to` exists or is on another mount. */
 int relocate_move(const char *from, const char *to, const char *target, struct error *err);

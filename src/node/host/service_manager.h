@@ -4,8 +4,6 @@
 #include "base/buf.h"
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* Takes systemd's notification socket out of the environment, because containerd and runc would otherwise use it too.
  * Call it before any thread or child process starts. */
 void service_manager_open(void);

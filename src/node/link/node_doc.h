@@ -9,7 +9,6 @@
 #include "proto/node/program_version.h"
 #include "proto/scalar/address.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct node_info {

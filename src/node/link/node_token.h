@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "proto/node/token_lines.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct node_token {

@@ -5,7 +5,6 @@
 #include "base/str.h"
 #include "proto/codec/mp.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct pod_event {

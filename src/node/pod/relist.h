@@ -2,7 +2,6 @@
  * list: its content is never used, so a late, repeated or reordered one cannot mislead. This code does no I/O. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The agent goes on listing for this long after an event or a new connection. A runtime may announce a change before

@@ -4,6 +4,8 @@
 #include "base/text_file.h"
 #include "proto/scalar/quantity.h"
 
+#include <stdckdint.h>
+
 static const struct {
     const char *name;
     bool (*parse)(struct str text, int64_t *out);
@@ -31,8 +33,7 @@ static int parse_item(const char *option, struct str item, bool given[RESERVABLE
             return error_set(err, E_INVALID, "%s names %s twice; remove one", option,
                              reservable[i].name);
         given[i] = true;
-        if (__builtin_add_overflow(sum->amount[i], amount, &sum->amount[i]))
-            sum->amount[i] = INT64_MAX;
+        if (ckd_add(&sum->amount[i], sum->amount[i], amount)) sum->amount[i] = INT64_MAX;
         return 0;
     }
     return error_set(err, E_INVALID,

@@ -7,8 +7,6 @@
 #include "base/str.h"
 #include "node/host/dial.h"
 
-#include <stdbool.h>
-
 /* The maximum number of bytes that are kept from a container's response. */
 enum { PROBE_TEXT_MAX = 10 * 1024 };
 

@@ -8,6 +8,7 @@
 #include "proto/object/pod.h"
 #include "proto/scalar/quantity.h"
 
+#include <stdckdint.h>
 #include <stdio.h>
 
 enum {
@@ -34,7 +35,7 @@ static int64_t amount_in(struct mp resources, const char *side, const char *reso
 static int64_t sum_or_most(int64_t a, int64_t b)
 {
     int64_t sum;
-    return __builtin_add_overflow(a, b, &sum) ? INT64_MAX : sum;
+    return ckd_add(&sum, a, b) ? INT64_MAX : sum;
 }
 
 /* Returns the container's limit for the resource, or the pod-level limit if the container has none. */

@@ -8,7 +8,7 @@
 
 #include <stdatomic.h>
 
-_Static_assert((int)PIDS_UNLIMITED == (int)CGROUP_UNLIMITED, "limits are passed on unchanged");
+static_assert((int)PIDS_UNLIMITED == (int)CGROUP_UNLIMITED, "limits are passed on unchanged");
 
 void runtime_pid_usage(const struct runtime *r, struct pid_usage *out)
 {

@@ -5,7 +5,6 @@
 #include "base/buf.h"
 #include "base/str.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Selects which lines a client receives, and in which form. */

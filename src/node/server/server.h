@@ -26,7 +26,6 @@
 #include "base/str.h"
 #include "node/server/access.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct conn;

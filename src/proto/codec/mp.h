@@ -14,8 +14,6 @@
 #include "base/buf.h"
 #include "base/str.h"
 
-#include <stdbool.h>
-
 enum mp_type {
     MP_END,
     MP_NIL,

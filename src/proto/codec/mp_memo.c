@@ -28,7 +28,7 @@ struct mp_memo {
     struct memo_run runs[MEMO_SETS][MEMO_WAYS];
 };
 
-__thread struct mp_memo *mp_memo_current;
+thread_local struct mp_memo *mp_memo_current;
 
 struct mp_memo *mp_memo_begin(size_t size)
 {

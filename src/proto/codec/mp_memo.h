@@ -19,6 +19,6 @@ void mp_memo_end(struct mp_memo **memo);
 #define mp_memo_auto __attribute__((cleanup(mp_memo_end), unused))
 
 /* The thread's memo or NULL, and the two implementations between which mp_skip chooses by it. */
-extern __thread struct mp_memo *mp_memo_current __attribute__((tls_model("local-exec")));
+extern thread_local struct mp_memo *mp_memo_current __attribute__((tls_model("local-exec")));
 bool mp_skip_with_memo(struct mp_cursor *c, uint64_t values);
 bool mp_skip_each(struct mp_cursor *c, uint64_t left);

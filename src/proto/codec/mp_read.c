@@ -79,7 +79,7 @@ static bool mp_sized(struct mp_cursor *c, unsigned width, enum mp_type type, str
  * hole. */
 enum { HOLE_TAG = 0xd7 };
 static uint64_t hole_mark;
-_Static_assert(2 + sizeof hole_mark == MP_HOLE_BYTES, "a hole is a tag, a number and the mark");
+static_assert(2 + sizeof hole_mark == MP_HOLE_BYTES, "a hole is a tag, a number and the mark");
 
 __attribute__((constructor)) static void draw_hole_mark(void)
 {

@@ -14,7 +14,6 @@
  *     on any other thread                     gate_has_feature (actors/system/gate.h) */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { LEVEL_FIRST = 1, LEVEL_NEWEST = 12 };

@@ -47,7 +47,7 @@ static const struct node_feature_row node_feature_rows[] = {
      .of_handler = "userNamespaces",
      .masters = FEATURE_NODE_FEATURES},
 };
-_Static_assert(1 << (COUNT_OF(node_feature_rows) - 1) == NODE_USER_NAMESPACES, "a row per bit");
+static_assert(1 << (COUNT_OF(node_feature_rows) - 1) == NODE_USER_NAMESPACES, "a row per bit");
 
 static uint32_t in_both_groups(uint32_t set)
 {

@@ -40,7 +40,7 @@ struct doc {
     struct doc_view *view;
     void (*view_free)(struct doc_view *);
     /* The content, unless the document is split. Other modules read it with doc_bytes. */
-    _Alignas(void *) char own[];
+    alignas(void *) char own[];
 };
 
 /* Copies the bytes into a new document with one reference. The bytes must satisfy mp_valid. */

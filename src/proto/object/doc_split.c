@@ -30,7 +30,7 @@ static struct str split_outline(const struct doc *d)
 
 static size_t split_parts_offset(size_t outline_len)
 {
-    size_t alignment = _Alignof(struct split_part);
+    size_t alignment = alignof(struct split_part);
     return sizeof(struct split_header) + (outline_len + alignment - 1) / alignment * alignment;
 }
 

@@ -3,10 +3,12 @@
 #include "proto/object/pod.h"
 #include "proto/scalar/quantity.h"
 
+#include <stdckdint.h>
+
 int64_t amount_sum(int64_t a, int64_t b)
 {
     int64_t sum;
-    if (__builtin_add_overflow(a, b, &sum)) return a < 0 ? INT64_MIN : INT64_MAX;
+    if (ckd_add(&sum, a, b)) return a < 0 ? INT64_MIN : INT64_MAX;
     return sum;
 }
 

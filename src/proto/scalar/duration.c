@@ -2,6 +2,8 @@
 
 #include "base/mem.h"
 
+#include <stdckdint.h>
+
 static bool is_digit(struct str s)
 {
     return s.n && s.p[0] >= '0' && s.p[0] <= '9';
@@ -89,9 +91,9 @@ static int add_part(struct str text, struct str *rest, uint64_t *sum, struct err
     if (!ns)
         return error_set(err, E_INVALID, "time: unknown unit \"%.*s\" in duration \"%.*s\"",
                          STR_ARGS(unit), STR_ARGS(text));
-    if (__builtin_mul_overflow(whole, ns, &scaled)) return invalid(text, err);
+    if (ckd_mul(&scaled, whole, ns)) return invalid(text, err);
     scaled += (uint64_t)((double)fraction * ((double)ns / scale));
-    if (scaled > 1ULL << 63 || __builtin_add_overflow(*sum, scaled, sum) || *sum > 1ULL << 63)
+    if (scaled > 1ULL << 63 || ckd_add(sum, *sum, scaled) || *sum > 1ULL << 63)
         return invalid(text, err);
     return 0;
 }

@@ -5,6 +5,8 @@
 #include "proto/scalar/date.h"
 #include "proto/scalar/rfc3339.h"
 
+#include <stdckdint.h>
+
 enum { SECONDS_A_DAY = 86400 };
 #define US 1000000LL
 
@@ -47,7 +49,7 @@ static void time_format(int64_t unix_us, unsigned decimals, char out[TIME_TEXT])
 static int64_t time_scaled(int64_t value, int64_t factor)
 {
     int64_t scaled;
-    if (__builtin_mul_overflow(value, factor, &scaled)) return value < 0 ? INT64_MIN : INT64_MAX;
+    if (ckd_mul(&scaled, value, factor)) return value < 0 ? INT64_MIN : INT64_MAX;
     return scaled;
 }
 

@@ -131,7 +131,7 @@ const struct field *type_field(const struct type *type, struct str name)
     /* Each slot holds the index of the field that was last found for it. That is only a guess, because different
      * names share a slot, but it is usually right and saves the mispredicted branches of a binary search. */
     enum { SLOT_BITS = 12 };
-    static _Thread_local uint8_t guesses[1 << SLOT_BITS];
+    static thread_local uint8_t guesses[1 << SLOT_BITS];
     if (!type->field_count || !name.n) return NULL;
     const unsigned char *p = (const unsigned char *)name.p;
     uint64_t mixed =

@@ -4,8 +4,6 @@
 
 #include "base/buf.h"
 
-#include <stdbool.h>
-
 #define SANDBOX_MASTER_UNIT "logship-master.service"
 #define SANDBOX_BROKER_NAME "logship-file-broker"
 #define SANDBOX_BROKER_DIR  "/run/" SANDBOX_BROKER_NAME /* The master's unit names it too. */

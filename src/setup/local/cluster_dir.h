@@ -18,8 +18,6 @@
 #include "master/members/peer_status.h"
 #include "setup/local/passed_options.h"
 
-#include <stdbool.h>
-
 enum { CLUSTER_MASTERS_MAX = 7 };
 #define CLUSTER_FORKED_NODES "nodes.json"
 #define CLUSTER_RECORDING    "recording"

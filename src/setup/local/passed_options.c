@@ -105,7 +105,7 @@ static const struct passed_option {
     {SAVED_BY_UP("api-audiences", "LIST")},
 };
 enum { COUNT = COUNT_OF(table) };
-_Static_assert((int)COUNT <= PASSED_OPTIONS_MAX, "struct passed_options has room for each");
+static_assert((int)COUNT <= PASSED_OPTIONS_MAX, "struct passed_options has room for each");
 
 static const struct option_row *master_row(size_t i)
 {

@@ -218,7 +218,7 @@ static void trial_on_signal(int number)
 }
 
 /* In a session of its own, the worker and the programs that it runs get no signals from the terminal. */
-static _Noreturn void trial_become_worker(struct machine *m, pid_t command)
+[[noreturn]] static void trial_become_worker(struct machine *m, pid_t command)
 {
     struct error err = {0};
     setsid();

@@ -11,7 +11,7 @@ struct tar_header {
     char name[100], mode[8], uid[8], gid[8], size[12], time[12], checksum[8], type;
     char link[100], magic[6], version[2], rest[247];
 };
-_Static_assert(sizeof(struct tar_header) == TAR_BLOCK, "a header is one block");
+static_assert(sizeof(struct tar_header) == TAR_BLOCK, "a header is one block");
 
 static const char tar_zeros[2 * TAR_BLOCK];
 

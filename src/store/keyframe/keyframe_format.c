@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 enum { KEYFRAME_FORMAT = 1 };
-static const char keyframe_magic[8] = "keyframe";
+[[gnu::nonstring]] static const char keyframe_magic[8] = "keyframe";
 
 static_assert(sizeof(struct keyframe_head) == 128, "no padding: every byte is checked");
 static_assert(sizeof(struct keyframe_trailer) == 40, "no padding: every byte is checked");

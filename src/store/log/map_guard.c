@@ -6,7 +6,7 @@
 #include <signal.h>
 
 /* The point to which a fault jumps while this thread is inside map_guard_run, or NULL at other times. */
-static _Thread_local sigjmp_buf *volatile guard_exit;
+static thread_local sigjmp_buf *volatile guard_exit;
 
 static const int guarded_signals[] = {SIGSEGV, SIGBUS};
 static struct sigaction earlier_actions[COUNT_OF(guarded_signals)];

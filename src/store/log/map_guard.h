@@ -9,7 +9,6 @@
 #pragma once
 
 #include <lmdb.h>
-#include <stdbool.h>
 
 /* Call this for each environment before it is read. It also installs the process's signal handlers. Faults outside of a
  * guarded function still reach the handlers that were installed before. */

@@ -90,7 +90,7 @@ int segment_reserve_lock_file(const char *segment, struct error *err)
  * LMDB has no option for this number, but it asks for it only when it creates or closes an environment, and never
  * passes it to the kernel as a process ID. So the program has its own getpid(), which returns a random reader ID during
  * those two calls. The IDs lie above all process IDs, which older versions of Logship still use. */
-static _Thread_local pid_t reader_id;
+static thread_local pid_t reader_id;
 
 pid_t getpid(void)
 {

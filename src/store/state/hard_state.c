@@ -18,7 +18,7 @@
 #include <inttypes.h>
 #include <unistd.h>
 
-static const char hard_state_magic[8] = "slot 01\n";
+[[gnu::nonstring]] static const char hard_state_magic[8] = "slot 01\n";
 
 struct hard_state_bytes {
     char magic[8];

@@ -4,7 +4,8 @@
 #include <assert.h>
 #include <stddef.h>
 
-static const char incarnations_name[] = "lives", incarnations_magic[8] = "lives 01";
+static const char incarnations_name[] = "lives";
+[[gnu::nonstring]] static const char incarnations_magic[8] = "lives 01";
 
 struct incarnations_bytes {
     char magic[8];

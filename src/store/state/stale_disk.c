@@ -8,7 +8,8 @@
 #include <assert.h>
 #include <inttypes.h>
 
-static const char evidence_name[] = "past", evidence_magic[8] = "past 01\n";
+static const char evidence_name[] = "past";
+[[gnu::nonstring]] static const char evidence_magic[8] = "past 01\n";
 
 struct evidence_bytes {
     char magic[8];

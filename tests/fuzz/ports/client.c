@@ -124,7 +124,7 @@ static bool twin_accepted(void *arg, struct conn *c)
     return port->accepted(port->arg, c);
 }
 
-__typeof__(conn_listen) __real_conn_listen, __wrap_conn_listen;
+typeof(conn_listen) __real_conn_listen, __wrap_conn_listen;
 int __wrap_conn_listen(struct conn_listener **out, const struct conn_listener_options *options,
                        struct error *err)
 {
@@ -142,7 +142,7 @@ int __wrap_conn_listen(struct conn_listener **out, const struct conn_listener_op
         err);
 }
 
-__typeof__(conn_speaks_http2) __real_conn_speaks_http2, __wrap_conn_speaks_http2;
+typeof(conn_speaks_http2) __real_conn_speaks_http2, __wrap_conn_speaks_http2;
 bool __wrap_conn_speaks_http2(const struct conn *c)
 {
     return c == arrival.conn ? arrival.speaks_http2 : __real_conn_speaks_http2(c);

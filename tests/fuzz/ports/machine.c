@@ -12,7 +12,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#define REAL(function) ((__typeof__(function) *)dlsym(RTLD_NEXT, #function))
+#define REAL(function) ((typeof(function) *)dlsym(RTLD_NEXT, #function))
 
 enum { LOOPS_MAX = 8, ROUNDS_MAX = 100000, CLIENT_PORT = 50000 };
 
@@ -114,7 +114,7 @@ struct thread {
     void *arg;
     uv_sem_t stopped;
 };
-static _Thread_local struct thread *own_thread;
+static thread_local struct thread *own_thread;
 
 static void thread_main(void *arg)
 {
@@ -137,7 +137,7 @@ int uv_thread_create(uv_thread_t *id, uv_thread_cb run, void *arg)
 
 int uv_run(uv_loop_t *loop, uv_run_mode mode)
 {
-    static __typeof__(uv_run) *real;
+    static typeof(uv_run) *real;
     if (!real) real = REAL(uv_run);
     if (mode == UV_RUN_NOWAIT) return real(loop, mode);
     loops_add(loop);

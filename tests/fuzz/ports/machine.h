@@ -14,7 +14,7 @@
 #include <uv.h>
 
 /* Prints the message, and aborts. */
-_Noreturn void machine_fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
+[[noreturn]] void machine_fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /* The error for calls that must succeed, such as `machine_must(call(&machine_error))`. */
 extern struct error machine_error;
 void machine_must(int rc);

@@ -51,7 +51,7 @@ static uint64_t disk_stuck_ms(struct disk *d)
     return 0;
 }
 
-__typeof__(committer_start) __wrap_committer_start;
+typeof(committer_start) __wrap_committer_start;
 struct disk *__wrap_committer_start(struct store *s, struct inbox *home)
 {
     static struct disk disk = {.submit = disk_submit, .stuck_ms = disk_stuck_ms};
@@ -61,14 +61,14 @@ struct disk *__wrap_committer_start(struct store *s, struct inbox *home)
     return &disk;
 }
 
-__typeof__(past_thread_start) __wrap_past_thread_start;
+typeof(past_thread_start) __wrap_past_thread_start;
 struct past_thread *__wrap_past_thread_start(struct store *store, const char *index_dir)
 {
     (void)store, (void)index_dir;
     return NULL;
 }
 
-__typeof__(past_thread_post) __wrap_past_thread_post;
+typeof(past_thread_post) __wrap_past_thread_post;
 int __wrap_past_thread_post(struct past_thread *p, struct past_task *t)
 {
     (void)p, (void)t;
@@ -104,7 +104,7 @@ static void audit_check(struct audit_backend *b, struct str line)
         machine_fail("a stranger was let in: %.*s", STR_ARGS(line));
 }
 
-__typeof__(audit_trail_add) __real_audit_trail_add, __wrap_audit_trail_add;
+typeof(audit_trail_add) __real_audit_trail_add, __wrap_audit_trail_add;
 void __wrap_audit_trail_add(struct audit_trail *t, struct audit_backend *b)
 {
     b->take = audit_check;

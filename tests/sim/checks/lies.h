@@ -3,8 +3,6 @@
  * tests s->lie). */
 #pragma once
 
-#include <stdbool.h>
-
 struct sim;
 
 /* clang-format off */

@@ -5,7 +5,6 @@
  * and nodes receive, with the time of each. Two runs of a seed have the same hash. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

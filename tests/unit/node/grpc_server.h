@@ -9,7 +9,6 @@
 #include <nghttp2/nghttp2.h>
 #include <poll.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <sys/socket.h>
 #include <sys/un.h>

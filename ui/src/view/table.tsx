@@ -40,7 +40,7 @@ const largestPage = 5000;
 async function loadRows(l: Listing, count: number, signal: AbortSignal): Promise<Rows> {
   const found: Rows = { columns: [], rows: [], more: false };
   for (const path of l.paths)
-    for (let next: string | undefined = "", limit = count + 1; next !== undefined; ) {
+    for (let next: string | undefined = "", limit = count + 1; next !== undefined;) {
       const params = { limit, continue: next, fieldSelector: l.fieldSelector };
       const page: Answer = await ask<Answer>(path, { accept, params, signal });
       if (page.columnDefinitions?.length) found.columns = page.columnDefinitions;

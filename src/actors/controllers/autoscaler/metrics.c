@@ -7,6 +7,7 @@
 #include "proto/record/record.h"
 #include "proto/scalar/quantity.h"
 
+#include <stdckdint.h>
 #include <stdio.h>
 
 enum { TOLERANCE_PERCENT = 10 };
@@ -144,8 +145,7 @@ static int sum_values(const struct metric *m, const char *api, int64_t *sum, str
         return error_set(err, E_NOTFOUND, "no metrics returned from %s metrics API", api);
     for (struct mp_iter it = mp_items(items); mp_iter_next(&it);) {
         int64_t value;
-        if (!metric_value(mp_get(it.value, "value"), &value) ||
-            __builtin_add_overflow(*sum, value, sum))
+        if (!metric_value(mp_get(it.value, "value"), &value) || ckd_add(sum, *sum, value))
             return error_set(err, E_INVALID,
                              "a value of the %s metrics API is not a quantity, or is too large",
                              api);

@@ -6,7 +6,6 @@
  * (cores or bytes). */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,8 +4,6 @@
 
 #include "base/tree.h"
 
-#include <stdbool.h>
-
 struct number_set { /* A zeroed set is empty. */
     struct tree runs;
     int64_t count;

@@ -4,7 +4,6 @@
  * the new pod starts alongside the old one, which is deleted when the new one is available. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
  * applies that step, and plans again when the status of the ReplicaSets reflects it. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -62,7 +62,7 @@ enum job_group {
     JOB_FATAL, /* The pod's failure fails the whole Job. */
     JOB_GROUPS
 };
-_Static_assert((int)JOB_GROUPS <= POD_TABLE_GROUPS, "the table has too few groups");
+static_assert((int)JOB_GROUPS <= POD_TABLE_GROUPS, "the table has too few groups");
 
 struct job_pod {
     struct pod_row row;    /* The key is the revision that created the pod. */

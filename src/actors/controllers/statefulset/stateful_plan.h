@@ -26,7 +26,7 @@ enum stateful_group {
     STATEFUL_UNCHECKED, /* The pod's labels or claims may need a repair. */
     STATEFUL_GROUPS
 };
-_Static_assert((int)STATEFUL_GROUPS <= POD_TABLE_GROUPS, "the table has too few groups");
+static_assert((int)STATEFUL_GROUPS <= POD_TABLE_GROUPS, "the table has too few groups");
 
 struct stateful_pod {
     struct pod_row row; /* The key is the pod's ordinal. */

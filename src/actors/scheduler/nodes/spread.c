@@ -3,7 +3,6 @@
 #include "base/mem.h"
 
 #include <assert.h>
-#include <stdbool.h>
 
 static size_t spread_home(const struct spread_shard *s, uint64_t owner, uint32_t where)
 {

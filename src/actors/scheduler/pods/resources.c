@@ -4,6 +4,8 @@
 #include "proto/object/pod.h"
 #include "proto/scalar/quantity.h"
 
+#include <stdckdint.h>
+
 const char *const resource_fixed_names[RESOURCE_FIXED] = {"cpu", "memory", "ephemeral-storage"};
 
 static int64_t resource_amount(struct mp quantity, bool milli)
@@ -13,7 +15,7 @@ static int64_t resource_amount(struct mp quantity, bool milli)
         bool good =
             milli ? quantity_milli(quantity.s, &amount) : quantity_value(quantity.s, &amount);
         if (!good) return 0;
-    } else if (milli && __builtin_mul_overflow(amount, 1000, &amount)) {
+    } else if (milli && ckd_mul(&amount, amount, 1000)) {
         return INT64_MAX;
     }
     return amount < 0 ? 0 : amount;
@@ -27,7 +29,7 @@ int64_t resource_count(struct mp quantity)
 static int64_t sum_or_most(int64_t a, int64_t b)
 {
     int64_t sum;
-    return __builtin_add_overflow(a, b, &sum) ? INT64_MAX : sum;
+    return ckd_add(&sum, a, b) ? INT64_MAX : sum;
 }
 
 /* --- the total of one resource --- */

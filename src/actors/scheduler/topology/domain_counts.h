@@ -2,7 +2,6 @@
  * all, so only those that do are stored. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct domain_count {

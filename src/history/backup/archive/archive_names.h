@@ -4,7 +4,6 @@
 
 #include "base/str.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { ARCHIVE_NAME_TEXT = 96, ARCHIVE_CLUSTER_CHARS = 8 };

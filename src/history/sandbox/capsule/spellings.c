@@ -28,7 +28,7 @@ static void put_ascii(struct str name, enum ascii_form form, struct buf *out)
                                 "gggghhhhiiiiiiiiiiiijjkkklllllll"
                                 "lllnnnnnnnnnoooooooorrrrrrssssss"
                                 "ssttttttuuuuuuuuuuuuwwyyyzzzzzzs";
-    _Static_assert(sizeof bases == 0x180 - 0xc0 + 1, "one letter for each code point");
+    static_assert(sizeof bases == 0x180 - 0xc0 + 1, "one letter for each code point");
     for (size_t i = 0; i < name.n; i++) {
         unsigned char c = (unsigned char)name.p[i];
         if (form == FORM_ORIGINAL || c < 0xc3 || c > 0xc5 || i + 1 == name.n) {

@@ -4,6 +4,8 @@
 #include "kube/validation/rules/rules_internal.h"
 #include "proto/scalar/quantity.h"
 
+#include <stdckdint.h>
+
 #define POLICY_VALUES "requestPolicy.validValues"
 #define POLICY_RANGE  "requestPolicy.validRange"
 
@@ -52,7 +54,7 @@ static void check_policy_step(struct checker *c, struct mp range, struct mp usua
         check_invalid(c, POLICY_RANGE ".step", step, "must not be zero");
         return;
     }
-    if (__builtin_add_overflow(device_amount(min), size, &second)) second = INT64_MAX;
+    if (ckd_add(&second, device_amount(min), size)) second = INT64_MAX;
     if (second > device_amount(whole)) {
         buf_auto struct buf why = BUF_INIT;
         buf_puts(&why, "one step ");

@@ -5,7 +5,7 @@
 
 #include <assert.h>
 
-_Static_assert(SETTING_COUNT < 64, "a set of settings fits into a uint64_t");
+static_assert(SETTING_COUNT < 64, "a set of settings fits into a uint64_t");
 
 void settings_free(struct settings *s)
 {

@@ -4,8 +4,8 @@
 #include <stdio.h>
 
 enum { REPORT_HEAD_MAX = 120, REPORT_OPTION_MAX = 24 };
-_Static_assert(REPORT_HEAD_MAX + SETTING_COUNT * REPORT_OPTION_MAX < SETTINGS_REPORT_TEXT,
-               "a report with all options must fit");
+static_assert(REPORT_HEAD_MAX + SETTING_COUNT * REPORT_OPTION_MAX < SETTINGS_REPORT_TEXT,
+              "a report with all options must fit");
 
 uint64_t setting_digest(const char *text)
 {

@@ -6,8 +6,6 @@
 #include "base/error.h"
 #include "proto/scalar/address.h"
 
-#include <stdbool.h>
-
 /* The protocol number that marks these routes, so that leftover ones can be found. Routes to pods use a different
  * number. */
 enum { PROXY_ROUTE_PROTOCOL = 77 };

@@ -5,7 +5,6 @@
 #include "node/network/dns/dns_sockets.h"
 
 #include <netinet/in.h>
-#include <stdbool.h>
 
 struct dns_clients;
 struct dns_socket;

@@ -278,6 +278,7 @@ static void supervisor_start(uv_timer_t *timer)
     struct error err = {0};
     /* An earlier process may have connected a socket, which would then ignore the pods. */
     for (unsigned i = 0; i < s->sockets.count; i++)
+        // NOLINTNEXTLINE(bugprone-unused-return-value): dissolving an association cannot fail
         (void)connect(s->sockets.pairs[i].udp, &(struct sockaddr){.sa_family = AF_UNSPEC},
                       sizeof(struct sockaddr));
     int channel = dns_child_start(&s->child, &s->sockets, &err);

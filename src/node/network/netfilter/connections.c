@@ -69,7 +69,7 @@ static struct nlmsghdr *request(char space[REQUEST_MAX], unsigned type, unsigned
 static void removal_add(struct connection_search *s, uint8_t family, const struct nlattr *original,
                         const struct nlattr *id)
 {
-    _Alignas(struct nlmsghdr) char space[REQUEST_MAX];
+    alignas(struct nlmsghdr) char space[REQUEST_MAX];
     struct nlmsghdr *h = request(space, IPCTNL_MSG_CT_DELETE, 0, family);
     uint16_t n = mnl_attr_get_payload_len(original);
     if (n > REQUEST_MAX / 2) return;
@@ -99,7 +99,7 @@ static int connection_found(const struct nlmsghdr *h, void *arg)
 
 static int connections_read(struct mnl_socket *socket, struct connection_search *s)
 {
-    _Alignas(struct nlmsghdr) char space[REQUEST_MAX];
+    alignas(struct nlmsghdr) char space[REQUEST_MAX];
     char answer[ANSWER_MAX];
     struct nlmsghdr *h = request(space, IPCTNL_MSG_CT_GET, NLM_F_DUMP, AF_UNSPEC);
     ssize_t got = mnl_socket_sendto(socket, h, h->nlmsg_len);

@@ -107,7 +107,7 @@ static bool bytes_next(struct nft_bytes *b)
 static void element_write(struct buf *out, const struct nft_element *e, enum nft_set_form form,
                           uint32_t flags)
 {
-    _Alignas(struct nlmsghdr) char space[ELEMENT_SPACE];
+    alignas(struct nlmsghdr) char space[ELEMENT_SPACE];
     struct nlmsghdr *h = mnl_nlmsg_put_header(space);
     struct nlattr *element = mnl_attr_nest_start(h, NFTA_LIST_ELEM);
     put_data(h, NFTA_SET_ELEM_KEY, &e->key);

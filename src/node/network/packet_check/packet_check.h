@@ -16,7 +16,6 @@
 #include "node/network/view/self.h"
 #include "node/network/view/view.h"
 
-#include <stdbool.h>
 #include <uv.h>
 
 struct packet_check;

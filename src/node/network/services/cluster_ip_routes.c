@@ -109,7 +109,7 @@ static void session_close(struct session *s)
 /* Sends the request, and passes each message of the response to `each`. */
 static void session_request(struct session *s, const struct nlmsghdr *request, mnl_cb_t each)
 {
-    _Alignas(struct nlmsghdr) char answer[ANSWER_MAX];
+    alignas(struct nlmsghdr) char answer[ANSWER_MAX];
     int rc = mnl_socket_sendto(s->socket, request, request->nlmsg_len) < 0 ? -1 : MNL_CB_OK;
     while (rc == MNL_CB_OK) {
         ssize_t n = mnl_socket_recvfrom(s->socket, answer, sizeof answer);
@@ -122,7 +122,7 @@ static void session_request(struct session *s, const struct nlmsghdr *request, m
 
 static void route_change(struct session *s, struct ip_range to, bool add)
 {
-    _Alignas(struct nlmsghdr) char request[REQUEST_MAX] = {0};
+    alignas(struct nlmsghdr) char request[REQUEST_MAX] = {0};
     const struct network_self *self = s->routes->self;
     struct ip source = source_of(self, to.first.size);
     struct nlmsghdr *h = mnl_nlmsg_put_header(request);
@@ -196,7 +196,7 @@ static int on_route(const struct nlmsghdr *h, void *arg)
 
 static void routes_list(struct session *s)
 {
-    _Alignas(struct nlmsghdr) char request[REQUEST_MAX] = {0};
+    alignas(struct nlmsghdr) char request[REQUEST_MAX] = {0};
     struct nlmsghdr *h = mnl_nlmsg_put_header(request);
     h->nlmsg_type = RTM_GETROUTE;
     h->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;

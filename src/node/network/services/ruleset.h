@@ -19,8 +19,6 @@
 #include "base/buf.h"
 #include "node/network/netfilter/nft.h"
 
-#include <stdbool.h>
-
 /* The table's sets and maps. Each exists once for IPv4 and once for IPv6, and set_of returns its index. */
 #define SERVICE_SETS(X)                                                                            \
     X(SET_OWN, "own", NFT_RANGES)                  /* This node's pod CIDRs. */                    \

@@ -41,7 +41,7 @@ static void write_files(struct scratch *f)
 
 static const char *at(struct scratch *f, const char *name)
 {
-    static _Thread_local char path[300];
+    static thread_local char path[300];
     snprintf(path, sizeof path, "%s/%s", f->dir, name);
     return path;
 }

@@ -40,7 +40,7 @@ static void held_kinds_stay_and_the_table_follows_them(void **state)
     unsigned seed = given ? (unsigned)strtoul(given, NULL, 10) : 3;
     print_message("seed %u\n", seed);
     for (unsigned step = 0; step < 100000; step++) {
-        __typeof__(holders[0]) *h = &holders[(unsigned)rand_r(&seed) % HOLDERS];
+        typeof(holders[0]) *h = &holders[(unsigned)rand_r(&seed) % HOLDERS];
         if (h->kind) {
             assert_string_equal(h->kind->key, key_of(h->number).text);
             assert_ptr_equal(kind_at(h->index), h->kind);

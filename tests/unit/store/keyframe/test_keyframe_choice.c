@@ -214,8 +214,8 @@ static void each_field_of_the_head_and_the_trailer_is_checked(void **state)
         assert_int_equal(keyframe_head_decode(&head, sizeof head, &meta, &crc), codes[i]);
     }
     for (int i = 0; i < 5; i++) {
-        struct keyframe_trailer two[2] = {
-            [1] = {.magic = "keyframe", .size = i == 4 ? 0 : sizeof *two}};
+        struct keyframe_trailer two[2] = {[1] = {.magic = {'k', 'e', 'y', 'f', 'r', 'a', 'm', 'e'},
+                                                 .size = i == 4 ? 0 : sizeof *two}};
         two[1].magic[0] += i == 1;
         two[1].size += i == 2;
         two[1].crc = crc32c(0, &two[1], offsetof(struct keyframe_trailer, crc)) + (i == 3);
