@@ -171,3 +171,7 @@ class Benches(unittest.TestCase):
     def test_place(self):
         self.assertIn("templates", self.bench("place", "--nodes", "5", "--pods", "50"))
         self.assertIn("preemption alone", self.bench("place", "--full", "--nodes", "5", "--pods", "50"))
+        for rules in ["--anti-affinity"], ["--spread"], ["--anti-affinity", "--spread", "--preferred"]:
+            figures = json.loads(self.bench("place", *rules, "--nodes", "12", "--pods", "50", "--replicas", "5",
+                                            "-o", "json"))
+            self.assertEqual((figures["pods"], figures["replicas"], figures["with_rules_per_s"] > 0), (50, 5, True))

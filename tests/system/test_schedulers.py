@@ -44,6 +44,12 @@ class KubeScheduler(unittest.TestCase):
         self.assertEqual({workload["result"] for workload in results["workloads"]}, {"ok"})
         self.assertGreater(results["workloads"][0]["measurements"][0]["scheduler_cpu_us_per_pod"], 0)
 
+    def test_a_table_has_the_same_work_on_both_sides(self):
+        results = self.bench("table", WORKLOADS, "--name", "ChartPods", "--labels", "integration-test", "--rounds", "1",
+                             "--steady", "0", "--time-limit", "0", "--save", "out")
+        self.assertEqual([workload["result"] for workload in results["workloads"]], ["ok"])
+        self.assertRegex(next(self.dir.glob("out/*.md")).read_text(), r"\| ChartPods.* \| 20 / 20 \|")
+
 
 if __name__ == "__main__":
     unittest.main()

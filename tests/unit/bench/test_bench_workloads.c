@@ -131,6 +131,11 @@ static void plans_fill_in_parameters_and_defaults(void **state)
         planned(MEASURE, "threshold: 8, thresholdMetricSelector: {name: other}", &p), "");
     assert_true(p.threshold.value == 0);
     assert_contains(json_text(p.unapplied), "the threshold 8 for other");
+    assert_string_equal(planned(MEASURE, "threshold: {dra_misc: 7}", &p), "");
+    assert_true(p.threshold.value == 7);
+    assert_string_equal(planned(MEASURE, "threshold: {dra: 7}", &p), "");
+    assert_contains(json_text(p.unapplied), "the thresholds for the topics dra; choose one");
+    assert_contains(planned(MEASURE, "threshold: -1", &p), "not negative");
 }
 
 #define COUNTED "countFlushes: true, count: 0, ratePerSecond: 1, duration: 1s"
@@ -157,6 +162,16 @@ static void wrong_steps_are_named(void **state)
         {"{opcode: startCollectingMetrics, namespaces: [a]}," MEASURE, "has not been stopped"},
         {"{opcode: startCollectingMetrics, namespaces: [a]}", "stopCollectingMetrics is missing"},
         {"{opcode: createPods, count: 1}", "measures nothing"},
+        {"{opcode: createNodes, labelNodePrepareStrategy: {}, uniqueNodeLabelStrategy: {}}",
+         "only one node prepare strategy"},
+        {"{opcode: createNodes, uniqueNodeLabelStrategy: {}}", "needs a labelKey"},
+        {"{opcode: createNodes, labelNodePrepareStrategy: {labelKey: a}}", "needs labelValues"},
+        {"{opcode: createPods, count: 1, collectMetrics: true, skipWaitToCompletion: true}",
+         "excludes collectMetrics"},
+        {"{opcode: createPods, count: 1, steadyState: true}", "needs a duration and a count"},
+        {"{opcode: createPods, count: 1, persistentVolumeTemplatePath: a}", "go together"},
+        {"{opcode: churn, mode: dance, templatePaths: [a]}", "mode must be"},
+        {"{opcode: stopCollectingMetrics}", "no startCollectingMetrics precedes it"},
         {OPERATIONS("dance"), "operation must be"},
         {OPERATIONS("patch"), "it needs a field"},
         {OPERATIONS("rollout, field: spec.paused"), "a field in spec.template"},
