@@ -120,7 +120,7 @@ static const struct csv_meaning {
     {.name = "count", .field = CSV_COUNT, .subjects = CSV_NODES, .spellings = " count "},
 };
 
-/* The files of public traces whose headers do not say enough. A file is recognized by having all these columns. */
+/* Built-in --column mappings for public traces. A row applies to a file that has all the columns that it names. */
 enum { PUBLISHED_MAPPINGS_MAX = 3 };
 static const struct csv_published {
     const char *title;

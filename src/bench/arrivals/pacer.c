@@ -127,7 +127,7 @@ static double pacer_binding_time_s(const struct pacer *p, uint32_t pod)
     if (p->pacing == PACING_CONCURRENT)
         return p->pods[pod].phase == PACED_WAITING ? fmin(p->now_s, traced->deleted_s)
                                                    : traced->created_s;
-    /* A pod that gets the space of another that ends at the same time has not run. */
+    /* A pod that is bound only at the time of its own deletion never runs, so it counts as not placed. */
     const bool is_over = traced->deleted_s <= p->now_s && traced->created_s < traced->deleted_s;
     return is_over ? ARRIVAL_NEVER : fmin(p->now_s, traced->deleted_s);
 }

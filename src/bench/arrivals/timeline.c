@@ -11,7 +11,7 @@ static void timeline_add(struct timeline *t, struct timeline_change change)
     t->end_s = fmax(t->end_s, change.at_s);
 }
 
-/* Adds a stay and the wait before it, which begins when the pod's previous stay has ended. */
+/* Adds a pod's time in the queue and then on a node. After an eviction, it queues from the time of that eviction. */
 static void timeline_add_stay(struct timeline *t, uint32_t pod, struct arrival_stay stay)
 {
     struct pod_result *r = &t->pods[pod];
