@@ -16,7 +16,7 @@ static const char *short_names(struct catalog *c, struct mp resource)
 {
     buf_auto struct buf all = BUF_INIT;
     buf_putc(&all, ' ');
-    for (struct mp_iter it = mp_items(mp_get(resource, "shortNames")); mp_iter_next(&it);)
+    mp_each(it, mp_get(resource, "shortNames"))
         buf_printf(&all, "%.*s ", (int)mp_str(it.value).n, mp_str(it.value).p);
     return arena_text(c->texts, buf_str(&all));
 }
@@ -34,7 +34,7 @@ void catalog_add_version(struct catalog *c, struct str group_version, struct mp 
     const char *api_version = arena_text(c->texts, group_version.n ? group_version : STR(""));
     const char *slash = strchr(api_version, '/');
     struct str group = {api_version, slash ? (size_t)(slash - api_version) : 0};
-    for (struct mp_iter it = mp_items(mp_get(list, "resources")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(list, "resources")) {
         const char *name = copy(c, either(it.value, "name", "resource"));
         struct mp verbs = mp_get(it.value, "verbs");
         if (!*name || strchr(name, '/')) continue;

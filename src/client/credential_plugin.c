@@ -101,7 +101,7 @@ static struct option_list plugin_environment(struct arena *memory, struct mp con
                                     FIELD_MAP("spec", FIELD_COPY("cluster", config),
                                               FIELD_BOOL("interactive", is_interactive))));
     option_list_add(&env, arena_text(memory, buf_str(&info)));
-    for (struct mp_iter it = mp_items(mp_get(exec, "env")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(exec, "env")) {
         mem_auto char *pair = mem_printf("%s=%s", plugin_word(memory, mp_get(it.value, "name")),
                                          plugin_word(memory, mp_get(it.value, "value")));
         option_list_add(&env, arena_text(memory, str_of(pair)));
@@ -118,8 +118,7 @@ static int plugin_execute(struct mp config, struct buf *printed, struct error *e
     struct arena *memory = arena_new();
     struct option_list words = {0}, env = plugin_environment(memory, config, is_interactive);
     option_list_add(&words, plugin_word(memory, mp_get(config, "command")));
-    for (struct mp_iter it = mp_items(mp_get(exec, "args")); mp_iter_next(&it);)
-        option_list_add(&words, plugin_word(memory, it.value));
+    mp_each(it, mp_get(exec, "args")) option_list_add(&words, plugin_word(memory, it.value));
     const struct exec_options options = {.env = env.items,
                                          .timeout_ms = is_attended ? PLUGIN_ATTENDED_MS
                                                                    : PLUGIN_UNATTENDED_MS,

@@ -83,8 +83,7 @@ static struct mp find_entry(struct kubeconfig *k, const char *list, const char *
                             const char *name, const struct kube_file **from)
 {
     for (size_t i = 0; i < k->count; i++)
-        for (struct mp_iter it = mp_items(mp_get(file_root(&k->files[i]), list));
-             mp_iter_next(&it);) {
+        mp_each(it, mp_get(file_root(&k->files[i]), list)) {
             const char *own = text_of(k, mp_get(it.value, "name"));
             if (!own || strcmp(own, name) != 0) continue;
             *from = &k->files[i];
@@ -98,8 +97,7 @@ static int no_entry(struct kubeconfig *k, const char *list, const char *what, co
 {
     buf_auto struct buf names = BUF_INIT;
     for (size_t i = 0; i < k->count; i++)
-        for (struct mp_iter it = mp_items(mp_get(file_root(&k->files[i]), list));
-             mp_iter_next(&it);) {
+        mp_each(it, mp_get(file_root(&k->files[i]), list)) {
             const char *own = text_of(k, mp_get(it.value, "name"));
             if (own && names.len < 200) buf_printf(&names, "%s%s", names.len ? ", " : "", own);
         }
@@ -154,10 +152,10 @@ static int choose_cluster(struct kubeconfig *k, struct kube_access *out, struct 
     out->cluster_dir = from->dir;
     out->proxy_url = text_of(k, mp_get(c, "proxy-url"));
     out->insecure = mp_bool(mp_get(c, "insecure-skip-tls-verify"), false);
-    for (struct mp_iter it = mp_items(mp_get(c, "extensions")); mp_iter_next(&it);)
+    mp_each(it, mp_get(c, "extensions"))
         if (mp_is(mp_get(it.value, "name"), "client.authentication.k8s.io/exec"))
             out->exec_config = mp_get(it.value, "extension");
-    for (struct mp_iter it = mp_items(mp_get(file_root(from), "extensions")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(file_root(from), "extensions")) {
         if (!mp_is(mp_get(it.value, "name"), KUBECONFIG_SOURCE_EXTENSION)) continue;
         out->source_kubeconfig = text_of(k, mp_path(it.value, "extension.kubeconfig"));
         out->source_context = text_of(k, mp_path(it.value, "extension.context"));
@@ -229,8 +227,7 @@ const char *kube_access_file(const struct kube_access *a, size_t i)
 const char *kubeconfig_context(struct kubeconfig *k, size_t i)
 {
     for (size_t f = 0; f < k->count; f++)
-        for (struct mp_iter it = mp_items(mp_get(file_root(&k->files[f]), "contexts"));
-             mp_iter_next(&it);) {
+        mp_each(it, mp_get(file_root(&k->files[f]), "contexts")) {
             const char *name = text_of(k, mp_get(it.value, "name"));
             if (name && i-- == 0) return name;
         }

@@ -15,8 +15,7 @@ int list_pager_take(struct list_pager *p, struct mp response, struct list_page *
 {
     struct mp items = mp_get(response, "items");
     bool is_list = items.type == MP_ARRAY || items.type == MP_NIL;
-    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);)
-        is_list &= mp_str(mp_path(it.value, "metadata.name")).n > 0;
+    mp_each(it, items) is_list &= mp_str(mp_path(it.value, "metadata.name")).n > 0;
     if (!is_list) return error_set(err, E_INVALID, "the response is not a list of objects");
     *out = (struct list_page){items, mp_str(mp_path(response, "metadata.resourceVersion"))};
     list_pager_resume(p, response);

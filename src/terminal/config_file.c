@@ -76,7 +76,7 @@ int config_file_parse(const char *path, struct str text, struct config_file *out
     if (!rc && sections.type != MP_MAP)
         rc = error_set(err, E_INVALID, "the file must consist of the sections " CONFIG_SECTIONS);
     if (rc) return error_wrap(err, E_INVALID, "%s", path);
-    for (struct mp_iter it = mp_items(sections); mp_iter_next(&it);) {
+    mp_each(it, sections) {
         mem_auto char *name = mem_strndup(str_not_null(it.key.p), it.key.n);
         if (config_check_section(name, it.value, err)) return config_blame(out, name, NULL, err);
     }
@@ -151,7 +151,7 @@ static int config_put_items(const struct option_row *row, struct mp items, struc
     if (items.count > CONFIG_ITEMS_MAX)
         return error_set(err, E_INVALID, "%s can have at most %d items", row->name,
                          CONFIG_ITEMS_MAX);
-    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);) {
+    mp_each(it, items) {
         if (it.value.type != MP_STR)
             return error_set(err, E_INVALID,
                              "each item of %s must be a single value, and \"\" if it is empty",
@@ -208,7 +208,7 @@ static int config_entry_read(const struct config_section *s, const struct mp_ite
 int config_section_put_words(const struct config_section *s, struct option_list *out,
                              struct error *err)
 {
-    for (struct mp_iter it = mp_items(config_get(s->file, s->name)); mp_iter_next(&it);) {
+    mp_each(it, config_get(s->file, s->name)) {
         config_entry_auto struct config_entry e = {0};
         if (config_entry_read(s, &it, &e, err)) return E_INVALID;
         for (size_t i = 0; i < e.values.count; i++) {
@@ -241,7 +241,7 @@ static bool config_entry_store(const struct config_entry *e, const char *verb_an
 
 bool config_section_apply(const struct config_section *s, const char *verb, bool *given)
 {
-    for (struct mp_iter it = mp_items(config_get(s->file, s->name)); mp_iter_next(&it);) {
+    mp_each(it, config_get(s->file, s->name)) {
         config_entry_auto struct config_entry e = {0};
         struct error err = {0};
         if (config_entry_read(s, &it, &e, &err)) return !cli_fail(verb, &err);

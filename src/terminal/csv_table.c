@@ -87,11 +87,10 @@ static void csv_put_rows(const struct csv_output *o, struct mp document, struct 
 {
     const struct csv_table *t = o->table;
     buf_auto struct buf scratch = BUF_INIT;
-    for (struct mp_iter it = mp_items(mp_get(document, t->list ? t->list : "items"));
-         mp_iter_next(&it);) {
+    mp_each(it, mp_get(document, t->list ? t->list : "items")) {
         struct csv_row row = {.document = document, .item = it.value, .scratch = &scratch};
         struct mp parts = t->parts ? mp_get(it.value, t->parts) : (struct mp){0};
-        for (struct mp_iter part = mp_items(parts); mp_iter_next(&part);) {
+        mp_each(part, parts) {
             row.part = part.value;
             csv_put_row(o, &row, cluster);
         }
@@ -123,6 +122,5 @@ void csv_table_write(const struct csv_table *t, struct mp document, bool for_ter
     for (const struct csv_table_column *c = t->columns; c < o.end; c++)
         buf_printf(out, "%s%s", c->title, c + 1 < o.end ? "," : "\r\n");
     csv_put_rows(&o, document, (struct mp){0});
-    for (struct mp_iter it = mp_items(clusters); mp_iter_next(&it);)
-        csv_put_rows(&o, mp_get(it.value, "result"), mp_get(it.value, "name"));
+    mp_each(it, clusters) csv_put_rows(&o, mp_get(it.value, "result"), mp_get(it.value, "name"));
 }

@@ -17,7 +17,7 @@ static bool annotation_is_input(struct str key)
 struct doc *pod_input_of(const struct doc *body)
 {
     record_list_auto struct record_list reserved = {0};
-    for (struct mp_iter it = mp_items(doc_path(body, "metadata.annotations")); mp_iter_next(&it);)
+    mp_each(it, doc_path(body, "metadata.annotations"))
         if (annotation_is_input(it.key))
             record_list_add_pair(&reserved, it.key, FIELD_VALUE(NULL, it.value));
     return RECORD_DOC(
@@ -28,7 +28,7 @@ struct doc *pod_input_of(const struct doc *body)
 struct digest pod_input_key(const struct doc *body)
 {
     buf_auto struct buf reserved = BUF_INIT;
-    for (struct mp_iter it = mp_items(doc_path(body, "metadata.annotations")); mp_iter_next(&it);) {
+    mp_each(it, doc_path(body, "metadata.annotations")) {
         if (!annotation_is_input(it.key)) continue;
         mp_put_str(&reserved, it.key);
         mp_put(&reserved, it.value);
@@ -46,11 +46,11 @@ static void annotations_merge(struct mp given, struct mp admitted, struct record
 {
     struct lookup lookup_auto before = lookup_map(given);
     struct lookup lookup_auto after = lookup_map(admitted);
-    for (struct mp_iter it = mp_items(given); mp_iter_next(&it);) {
+    mp_each(it, given) {
         struct mp value = annotation_is_input(it.key) ? lookup_value(&after, it.key) : it.value;
         record_list_add_pair(out, it.key, OMIT_EMPTY(FIELD_VALUE(NULL, value)));
     }
-    for (struct mp_iter it = mp_items(admitted); mp_iter_next(&it);)
+    mp_each(it, admitted)
         if (lookup_find(&before, it.key) == LOOKUP_NONE)
             record_list_add_pair(out, it.key, FIELD_VALUE(NULL, it.value));
 }

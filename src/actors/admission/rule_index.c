@@ -220,8 +220,7 @@ static void add_webhooks(struct kind_rules *k, const struct kind *kind, const st
                          struct object *configuration)
 {
     uint64_t requests = 0;
-    for (struct mp_iter it = mp_items(doc_path(configuration->body, "webhooks"));
-         mp_iter_next(&it);)
+    mp_each(it, doc_path(configuration->body, "webhooks"))
         requests |= matched_requests(mp_get(it.value, "rules"), kind, s->phase);
     kind_rules_add(k, configuration, requests);
 }

@@ -60,8 +60,8 @@ static struct service_check *check_find(struct reconciler *r, struct str name)
 
 static bool has_address(const struct object *endpoints, struct str port_name)
 {
-    for (struct mp_iter set = mp_items(doc_path(endpoints->body, "subsets")); mp_iter_next(&set);)
-        for (struct mp_iter it = mp_items(mp_get(set.value, "ports")); mp_iter_next(&it);)
+    mp_each(set, doc_path(endpoints->body, "subsets"))
+        mp_each(it, mp_get(set.value, "ports"))
             if (str_eq(mp_str(mp_get(it.value, "name")), port_name) &&
                 mp_get(set.value, "addresses").count)
                 return true;
@@ -70,7 +70,7 @@ static bool has_address(const struct object *endpoints, struct str port_name)
 
 static struct mp find_port(const struct object *service, int64_t number)
 {
-    for (struct mp_iter it = mp_items(doc_path(service->body, "spec.ports")); mp_iter_next(&it);)
+    mp_each(it, doc_path(service->body, "spec.ports"))
         if (mp_i64(mp_get(it.value, "port"), 0) == number) return it.value;
     return (struct mp){0};
 }

@@ -36,7 +36,7 @@ static void count_definition(struct reconciler *r, const struct object *crd, int
 {
     if (!crd || crd->deleted_s || !status_condition_is_true(crd->status, "Established")) return;
     struct str group = mp_str(doc_path(crd->body, "spec.group"));
-    for (struct mp_iter it = mp_items(doc_path(crd->body, "spec.versions")); mp_iter_next(&it);) {
+    mp_each(it, doc_path(crd->body, "spec.versions")) {
         if (!mp_bool(mp_get(it.value, "served"), false)) continue;
         struct str version = mp_str(mp_get(it.value, "name"));
         mem_auto char *name = mem_printf("%.*s.%.*s", STR_ARGS(version), STR_ARGS(group));
@@ -127,8 +127,7 @@ static void add_definition(struct work_queue *q, const struct object *crd, uint6
     if (!crd || q->is_closed) return;
     struct mp group = doc_path(crd->body, "spec.group");
     struct mp versions = doc_path(crd->body, "spec.versions");
-    for (struct mp_iter it = mp_items(versions); mp_iter_next(&it);)
-        add_version(q, mp_str(mp_get(it.value, "name")), mp_str(group), cause);
+    mp_each(it, versions) add_version(q, mp_str(mp_get(it.value, "name")), mp_str(group), cause);
 }
 
 static void add_built_in(struct reconciler *r, uint64_t cause)

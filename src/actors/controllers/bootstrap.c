@@ -61,7 +61,7 @@ static struct str advertised_address(struct reconciler *r)
     const struct object *node = name ? world_get(r->world, kind_node, NULL, str_of(name)) : NULL;
     struct mp addresses =
         node && !node->deleted_s ? status_path(node->status, "addresses") : (struct mp){0};
-    for (struct mp_iter it = mp_items(addresses); mp_iter_next(&it);) {
+    mp_each(it, addresses) {
         struct str text = mp_str(mp_get(it.value, "address"));
         struct ip ip;
         if (mp_is(mp_get(it.value, "type"), "InternalIP") && ip_parse(text, &ip) && ip.size == 4 &&

@@ -46,8 +46,7 @@ static struct lookup name_keys(struct arena *memory, const struct object *crd, b
         accepted ? status_path(crd->status, "acceptedNames") : doc_path(crd->body, "spec.names");
     for (size_t i = 0; i < COUNT_OF(fields); i++)
         add_key(memory, &keys, group, mp_get(names, fields[i].field), fields[i].kind);
-    for (struct mp_iter it = mp_items(mp_get(names, "shortNames")); mp_iter_next(&it);)
-        add_key(memory, &keys, group, it.value, false);
+    mp_each(it, mp_get(names, "shortNames")) add_key(memory, &keys, group, it.value, false);
     return keys;
 }
 
@@ -140,7 +139,7 @@ static struct mp choose_short_names(struct naming *n)
 {
     struct mp wanted = mp_get(n->wanted, "shortNames"),
               accepted = mp_get(n->accepted, "shortNames");
-    for (struct mp_iter it = mp_items(wanted); mp_iter_next(&it);) {
+    mp_each(it, wanted) {
         struct str name = mp_str(it.value);
         if (!is_taken(n, name, false) || mp_list_has(accepted, name)) continue;
         conflict(n, "ShortNamesConflict", name);

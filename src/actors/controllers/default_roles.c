@@ -287,7 +287,7 @@ static bool lists_all(struct mp list, const char *texts)
 static bool has_rule(struct mp rules, const struct schema_role_rule *r)
 {
     bool paths = !strcmp(r->groups, "-");
-    for (struct mp_iter it = mp_items(rules); mp_iter_next(&it);) {
+    mp_each(it, rules) {
         struct mp names = mp_get(it.value, "resourceNames");
         if (lists_all(mp_get(it.value, "verbs"), r->verbs) &&
             (paths || lists_all(mp_get(it.value, "apiGroups"), r->groups)) &&
@@ -301,7 +301,7 @@ static bool has_rule(struct mp rules, const struct schema_role_rule *r)
 static bool has_subject(struct mp subjects, struct str name)
 {
     struct str kind = cut(&name, ' ');
-    for (struct mp_iter it = mp_items(subjects); mp_iter_next(&it);)
+    mp_each(it, subjects)
         if (str_eq(mp_str(mp_get(it.value, "kind")), kind) &&
             str_eq(mp_str(mp_get(it.value, "name")), name))
             return true;

@@ -23,7 +23,7 @@ static struct ephemeral_claims *ephemeral_of(struct reconciler *r)
 static bool has_ephemeral(const struct object *pod)
 {
     if (!pod_body_has_claims(pod->body)) return false;
-    for (struct mp_iter it = mp_items(doc_path(pod->body, "spec.volumes")); mp_iter_next(&it);)
+    mp_each(it, doc_path(pod->body, "spec.volumes"))
         if (mp_get(it.value, "ephemeral").type == MP_MAP) return true;
     return false;
 }
@@ -63,7 +63,7 @@ static void ephemeral_reconcile(struct reconciler *r, struct work_item *item)
     const struct object *pod = world_get(r->world, kind_pod, item->ns, work_item_name(item));
     char name[CLAIM_NAME];
     if (!pod || pod->deleted_s || pod_is_finished(pod)) return;
-    for (struct mp_iter it = mp_items(doc_path(pod->body, "spec.volumes")); mp_iter_next(&it);) {
+    mp_each(it, doc_path(pod->body, "spec.volumes")) {
         if (mp_get(it.value, "ephemeral").type != MP_MAP ||
             !pod_claim_name(object_name(pod), it.value, name))
             continue;

@@ -204,7 +204,7 @@ static void finalize(struct work_item *item, const struct object *ns)
     struct command *command =
         command_on_version(COMMAND_UPDATE, ns, item->queue->user, item->cause);
     record_list_auto struct record_list others = {0};
-    for (struct mp_iter it = mp_items(doc_path(ns->body, "spec.finalizers")); mp_iter_next(&it);)
+    mp_each(it, doc_path(ns->body, "spec.finalizers"))
         if (!is_own_finalizer(it.value)) record_list_add(&others, FIELD_VALUE(NULL, it.value));
     command->body = edit_field(ns->body, FIELD_LIST("spec.finalizers", &others));
     command->merges_finalizers = true;
@@ -213,7 +213,7 @@ static void finalize(struct work_item *item, const struct object *ns)
 
 static bool finalized(const struct object *ns)
 {
-    for (struct mp_iter it = mp_items(doc_path(ns->body, "spec.finalizers")); mp_iter_next(&it);)
+    mp_each(it, doc_path(ns->body, "spec.finalizers"))
         if (is_own_finalizer(it.value)) return false;
     return true;
 }

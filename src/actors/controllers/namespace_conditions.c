@@ -24,7 +24,7 @@ void leftovers_add(struct leftovers *l, const struct object *o)
         l->kinds[l->kind_count++] = (struct kind_use){kind_retain(o->id->kind), 0};
     }
     l->kinds[l->kind_count - 1].objects++;
-    for (struct mp_iter it = mp_items(doc_path(o->body, "metadata.finalizers")); mp_iter_next(&it);)
+    mp_each(it, doc_path(o->body, "metadata.finalizers"))
         leftovers_add_finalizer(l, mp_str(it.value));
 }
 

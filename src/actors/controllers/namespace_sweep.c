@@ -81,7 +81,7 @@ static void round_listed(struct api_call *c)
 {
     struct sweep_round *r = c->data;
     struct mp items = c->err.code ? (struct mp){0} : doc_path(c->answer, "items");
-    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);) {
+    mp_each(it, items) {
         struct str name = mp_str(mp_path(it.value, "metadata.name"));
         if (!r->obstacle.code) error_set(&r->obstacle, E_BUSY, "%s still has objects", c->path);
         if (!name.n || mp_str(mp_path(it.value, "metadata.deletionTimestamp")).n) continue;

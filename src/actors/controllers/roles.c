@@ -56,7 +56,7 @@ struct rule_list {
 static void add_rules(struct rule_list *l, const struct object *role)
 {
     struct mp rules = doc_path(role->body, "rules");
-    for (struct mp_iter it = mp_items(rules); mp_iter_next(&it);) {
+    mp_each(it, rules) {
         if (!map_put(&l->seen, it.value.raw.p, it.value.raw.n, l))
             record_list_add(&l->rules, FIELD_VALUE(NULL, it.value));
     }
@@ -94,7 +94,7 @@ static void reconcile_aggregated_role(struct reconciler *r, struct work_item *it
     const struct object *role = world_get(r->world, kind_clusterrole, NULL, work_item_name(item));
     if (r->left || !is_aggregated(role)) return;
     struct rule_list l = {0};
-    for (struct mp_iter it = mp_items(selectors_of(role)); mp_iter_next(&it);) {
+    mp_each(it, selectors_of(role)) {
         struct selector *selector;
         if (selector_from_doc(it.value, &selector, NULL)) continue;
         mem_auto char *key = selector_key(it.value);
@@ -141,13 +141,13 @@ static void index_label(struct reconciler *r, const char *key, const struct obje
 static void index_role(struct reconciler *r, const struct object *role, int sign, uint64_t cause)
 {
     if (!role) return;
-    for (struct mp_iter it = mp_items(selectors_of(role)); mp_iter_next(&it);) {
+    mp_each(it, selectors_of(role)) {
         mem_auto char *key = selector_key(it.value);
         sorted_index_update(&controller_of(r)->by_selector, r->world, str_of(key), role, sign);
     }
     queue_if_aggregated(&r->queue, role, cause);
     index_label(r, ANY_LABEL, role, sign, cause);
-    for (struct mp_iter it = mp_items(object_labels(role)); mp_iter_next(&it);) {
+    mp_each(it, object_labels(role)) {
         mem_auto char *key = label_key(&it);
         index_label(r, key, role, sign, cause);
     }

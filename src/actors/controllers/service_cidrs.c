@@ -56,7 +56,7 @@ static struct doc *with_ready_condition(struct reconciler *r, struct mp conditio
                                         const struct readiness *wanted)
 {
     record_list_auto struct record_list all = {0};
-    for (struct mp_iter it = mp_items(conditions); mp_iter_next(&it);)
+    mp_each(it, conditions)
         if (!mp_is(mp_get(it.value, "type"), "Ready"))
             record_list_add(&all, FIELD_VALUE(NULL, it.value));
     record_list_add(&all, RECORD(FIELD_TEXT("type", "Ready"), FIELD_TEXT("status", wanted->status),

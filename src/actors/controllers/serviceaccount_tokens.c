@@ -41,7 +41,7 @@ static struct str token_account(const struct object *secret)
 static bool has_token(struct world *w, const struct object *account)
 {
     struct mp secrets = doc_path(account->body, "secrets");
-    for (struct mp_iter it = mp_items(secrets); mp_iter_next(&it);) {
+    mp_each(it, secrets) {
         struct object *o =
             world_get(w, kind_secret, account->id->ns, mp_str(mp_get(it.value, "name")));
         if (o && token_is_of(o, account)) return true;
@@ -74,7 +74,7 @@ static struct doc *account_with_secret(struct world *w, const struct object *acc
     token_prefix(account, prefix, sizeof prefix);
     record_list_auto struct record_list list = {0};
     struct mp old = doc_path(account->body, "secrets");
-    for (struct mp_iter it = mp_items(old); mp_iter_next(&it);) {
+    mp_each(it, old) {
         struct str name = mp_str(mp_get(it.value, "name"));
         if (str_starts(name, prefix) && !world_get(w, kind_secret, account->id->ns, name)) continue;
         record_list_add(&list, FIELD_VALUE(NULL, it.value));

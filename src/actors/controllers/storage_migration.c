@@ -131,7 +131,7 @@ static bool crd_mark_migrated(struct reconciler *r, struct work_item *item,
                               const struct object *crd)
 {
     struct mp stored = {0};
-    for (struct mp_iter it = mp_items(doc_path(crd->body, "spec.versions")); mp_iter_next(&it);)
+    mp_each(it, doc_path(crd->body, "spec.versions"))
         if (mp_bool(mp_get(it.value, "storage"), false)) stored = mp_get(it.value, "name");
     doc_auto struct doc *status =
         status_set(r, status_of(crd), CRD_MIGRATING, false, "MigrationSucceeded",

@@ -30,7 +30,7 @@ static bool pod_is_shut_down(const struct object *pod)
 
 static bool pod_names_claim(const struct object *pod, const struct object *claim)
 {
-    for (struct mp_iter it = mp_items(doc_path(pod->body, "spec.volumes")); mp_iter_next(&it);)
+    mp_each(it, doc_path(pod->body, "spec.volumes"))
         if (str_eq(mp_str(mp_path(it.value, "persistentVolumeClaim.claimName")),
                    object_name(claim)))
             return true;

@@ -18,7 +18,7 @@ void node_agent_set(struct node_agent *a, struct str id, struct str boot, struct
 
 static struct str internal_ip(struct mp addresses)
 {
-    for (struct mp_iter it = mp_items(addresses); mp_iter_next(&it);)
+    mp_each(it, addresses)
         if (mp_is(mp_get(it.value, "type"), "InternalIP"))
             return mp_str(mp_get(it.value, "address"));
     return (struct str){0};

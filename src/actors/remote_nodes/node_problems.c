@@ -57,8 +57,7 @@ static bool node_is_ready(const struct object *node, struct mp *shortage)
 {
     bool ready = false;
     *shortage = (struct mp){0};
-    for (struct mp_iter it = mp_items(status_path(node->status, "conditions"));
-         mp_iter_next(&it);) {
+    mp_each(it, status_path(node->status, "conditions")) {
         struct mp type = mp_get(it.value, "type");
         if (!mp_is(mp_get(it.value, "status"), "True")) continue;
         if (mp_is(type, "Ready"))
@@ -210,8 +209,7 @@ static void problems_describe(const struct node_problems *t, istr name, struct g
         /* The node is not reporting, so its other conditions are stale. */
         if (out->conditions[0].is_unknown) return;
     }
-    for (struct mp_iter it = mp_items(status_path(node->status, "conditions"));
-         mp_iter_next(&it);) {
+    mp_each(it, status_path(node->status, "conditions")) {
         struct mp type = mp_get(it.value, "type");
         if (is_shortage(type) && mp_is(mp_get(it.value, "status"), "True"))
             problems_add(status, out, mp_str(type), it.value);

@@ -16,7 +16,7 @@ static unsigned claim_give_up(struct scheduler *s, const struct pending *p,
     record_list_auto struct record_list others = {0};
     char uid[UID_TEXT];
     uid_text(&p->uid, uid);
-    for (struct mp_iter it = mp_items(consumers); mp_iter_next(&it);)
+    mp_each(it, consumers)
         if (!mp_is(mp_get(it.value, "uid"), uid))
             record_list_add(&others, FIELD_VALUE(NULL, it.value));
     if (others.count && others.count == consumers.count) return 0;

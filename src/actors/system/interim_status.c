@@ -39,9 +39,9 @@ bool status_is_interim(const struct object *o, const struct doc *next)
 {
     if (!o || !next || !has_unready_pods(o->id->kind, doc_root(next))) return false;
     struct mp before = doc_root(status_doc(o->status)), after = doc_root(next);
-    for (struct mp_iter it = mp_items(after); mp_iter_next(&it);)
+    mp_each(it, after)
         if (!field_is_interim(it.key, mp_get_str(before, it.key), it.value)) return false;
-    for (struct mp_iter it = mp_items(before); mp_iter_next(&it);)
+    mp_each(it, before)
         if (!field_is_interim(it.key, it.value, mp_get_str(after, it.key))) return false;
     return true;
 }

@@ -56,7 +56,7 @@ static void put_without(struct mp map, const char *field, struct buf *json)
 {
     bool first = true;
     buf_putc(json, '{');
-    for (struct mp_iter it = mp_items(map); mp_iter_next(&it);) {
+    mp_each(it, map) {
         if (str_is(it.key, field)) continue;
         if (!first) buf_putc(json, ',');
         first = false;

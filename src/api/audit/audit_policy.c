@@ -27,7 +27,7 @@ void audit_policy_free(struct audit_policy *p)
 
 static bool matches_any_group(struct mp wanted, struct mp groups)
 {
-    for (struct mp_iter it = mp_items(groups); mp_iter_next(&it);)
+    mp_each(it, groups)
         if (mp_list_has(wanted, mp_str(it.value))) return true;
     return false;
 }
@@ -35,7 +35,7 @@ static bool matches_any_group(struct mp wanted, struct mp groups)
 /* A trailing asterisk, as in "/healthz*", matches every path with that prefix. */
 static bool matches_path(struct mp wanted, struct str path)
 {
-    for (struct mp_iter it = mp_items(wanted); mp_iter_next(&it);) {
+    mp_each(it, wanted) {
         struct str s = mp_str(it.value);
         bool begins = s.n && s.p[s.n - 1] == '*';
         if (begins) s.n--;
@@ -70,7 +70,7 @@ static bool matches_item(struct mp item, const struct audit_subject *s)
     if (!str_is(group, "*") && !str_eq(group, s->group)) return false;
     if (!has_items(resources)) return true;
     if (has_items(names) && !mp_list_has(names, s->name)) return false;
-    for (struct mp_iter it = mp_items(resources); mp_iter_next(&it);)
+    mp_each(it, resources)
         if (matches_resource(mp_str(it.value), s)) return true;
     return false;
 }
@@ -80,7 +80,7 @@ static bool matches_resources(const struct audit_rule *r, const struct audit_sub
     if (s->path.p) return false;
     if (r->namespaces.count && !mp_list_has(r->namespaces, s->ns)) return false;
     if (!r->resources.count) return true;
-    for (struct mp_iter it = mp_items(r->resources); mp_iter_next(&it);)
+    mp_each(it, r->resources)
         if (matches_item(it.value, s)) return true;
     return false;
 }

@@ -37,7 +37,7 @@ static const struct config_field resource_fields[] = {
 
 static int read_stages(struct mp list, const char *where, unsigned *out, struct error *err)
 {
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+    mp_each(it, list) {
         unsigned stage = AUDIT_STAGE_RECEIVED;
         while (stage <= AUDIT_STAGE_PANIC && !mp_is(it.value, audit_stage_name(stage))) stage *= 2;
         if (stage > AUDIT_STAGE_PANIC)

@@ -58,7 +58,7 @@ int node_place_find(const struct object *node, struct node_place *out, struct er
     snprintf(out->client.node, sizeof out->client.node, "%s", node->id->name);
     snprintf(out->address, sizeof out->address, "%s", address.data);
     snprintf(out->fingerprint, sizeof out->fingerprint, "%.*s", STR_ARGS(fingerprint));
-    for (struct mp_iter it = mp_items(status_path(node->status, "addresses")); mp_iter_next(&it);)
+    mp_each(it, status_path(node->status, "addresses"))
         if (mp_is(mp_get(it.value, "type"), "Hostname"))
             snprintf(out->client.host, sizeof out->client.host, "%.*s",
                      STR_ARGS(mp_str(mp_get(it.value, "address"))));

@@ -10,7 +10,7 @@ static const char *const status_lists[] = {"containerStatuses", "initContainerSt
 static void put_names(struct mp containers, struct buf *out)
 {
     bool first = true;
-    for (struct mp_iter it = mp_items(containers); mp_iter_next(&it);) {
+    mp_each(it, containers) {
         struct str name = mp_str(mp_get(it.value, "name"));
         buf_printf(out, "%s%.*s", first ? "" : " ", STR_ARGS(name));
         first = false;
@@ -38,8 +38,7 @@ int pod_choose_container(const struct object *pod, struct str wanted, struct str
         return 0;
     }
     for (size_t i = 0; i < COUNT_OF(container_lists); i++)
-        for (struct mp_iter it = mp_items(doc_path(pod->body, container_lists[i]));
-             mp_iter_next(&it);) {
+        mp_each(it, doc_path(pod->body, container_lists[i])) {
             *container = mp_str(mp_get(it.value, "name"));
             if (str_eq(*container, wanted)) return 0;
         }
@@ -50,8 +49,7 @@ int pod_choose_container(const struct object *pod, struct str wanted, struct str
 static struct mp container_status(const struct object *pod, struct str container)
 {
     for (size_t i = 0; i < COUNT_OF(status_lists); i++)
-        for (struct mp_iter it = mp_items(status_path(pod->status, status_lists[i]));
-             mp_iter_next(&it);)
+        mp_each(it, status_path(pod->status, status_lists[i]))
             if (str_eq(mp_str(mp_get(it.value, "name")), container)) return it.value;
     return (struct mp){0};
 }

@@ -25,8 +25,8 @@ int pod_proxy_port(const struct object *pod, const struct proxy_name *name, unsi
         *port = (unsigned)number;
         return 0;
     }
-    for (struct mp_iter c = mp_items(doc_path(pod->body, "spec.containers")); mp_iter_next(&c);)
-        for (struct mp_iter p = mp_items(mp_get(c.value, "ports")); mp_iter_next(&p);) {
+    mp_each(c, doc_path(pod->body, "spec.containers"))
+        mp_each(p, mp_get(c.value, "ports")) {
             if (name->port.n && !str_eq(name->port, mp_str(mp_get(p.value, "name")))) continue;
             *port = (unsigned)mp_i64(mp_get(p.value, "containerPort"), 0);
             return 0;
@@ -43,7 +43,7 @@ int service_port_name(const struct object *service, struct str number, struct st
 {
     int64_t wanted = 0;
     if (!str_to_i64(number, &wanted)) wanted = -1; /* No port has this number. */
-    for (struct mp_iter it = mp_items(doc_path(service->body, "spec.ports")); mp_iter_next(&it);)
+    mp_each(it, doc_path(service->body, "spec.ports"))
         if (mp_i64(mp_get(it.value, "port"), 0) == wanted) {
             *name = mp_str(mp_get(it.value, "name"));
             return 0;
@@ -63,7 +63,7 @@ int endpoints_choose(const struct object *endpoints, struct str port_name, uint3
 {
     struct mp subsets = doc_path(endpoints->body, "subsets");
     uint32_t count = 0;
-    for (struct mp_iter it = mp_items(subsets); mp_iter_next(&it);)
+    mp_each(it, subsets)
         if (subset_port(it.value, port_name)) count += mp_get(it.value, "addresses").count;
     uint32_t skip = count ? random % count : 0;
     for (struct mp_iter it = mp_items(subsets); count && mp_iter_next(&it);) {

@@ -23,7 +23,7 @@ void refusal_cause_add(struct causes *list, enum refusal_cause cause)
 bool refusal_has_cause(struct mp body, enum refusal_cause cause)
 {
     struct mp given = mp_path(body, "details.causes");
-    for (struct mp_iter it = mp_items(given); mp_iter_next(&it);)
+    mp_each(it, given)
         if (mp_is(mp_get(it.value, "reason"), refusal_causes[cause].code)) return true;
     struct str message = mp_str(mp_get(body, "message"));
     const char *wording = refusal_causes[cause].older_wording;

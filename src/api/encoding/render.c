@@ -60,10 +60,9 @@ static void fragment_find_holes(struct fragment *f, const struct buf *text)
 
 static void fragment_of_body(struct fragment *f, const struct doc *body)
 {
-    for (struct mp_iter it = mp_items(doc_outline(body)); mp_iter_next(&it);) {
+    mp_each(it, doc_outline(body)) {
         if (str_is(it.key, "metadata")) {
-            for (struct mp_iter field = mp_items(it.value); mp_iter_next(&field);)
-                put_pair(field.key, field.value, &f->metadata);
+            mp_each(field, it.value) put_pair(field.key, field.value, &f->metadata);
         } else if (str_is(it.key, "spec") && it.value.type == MP_MAP) {
             json_write(it.value, &f->spec);
         } else if (it.value.type != MP_HOLE) {

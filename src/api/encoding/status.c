@@ -92,7 +92,7 @@ static struct status_details details_of(const struct status *s, struct record_li
         return (struct status_details){s->name, str_of(s->group), str_of(s->kind), str_of(s->uid),
                                        s->retry_after_s};
     }
-    for (struct mp_iter it = mp_items(mp_get(d, "causes")); mp_iter_next(&it);)
+    mp_each(it, mp_get(d, "causes"))
         add_cause(mp_str(mp_get(it.value, "reason")), mp_str(mp_get(it.value, "message")),
                   mp_str(mp_get(it.value, "field")), causes);
     return (struct status_details){mp_str(mp_get(d, "name")), mp_str(mp_get(d, "group")),

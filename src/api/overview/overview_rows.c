@@ -112,7 +112,7 @@ static struct str endpoints_key(struct overview_rows *rows, const struct object 
 static uint32_t count_addresses(const struct object *endpoints, const char *list)
 {
     uint32_t count = 0;
-    for (struct mp_iter set = mp_items(doc_path(endpoints->body, "subsets")); mp_iter_next(&set);) {
+    mp_each(set, doc_path(endpoints->body, "subsets")) {
         struct mp addresses = mp_get(set.value, list);
         if (addresses.type == MP_ARRAY) count += addresses.count;
     }

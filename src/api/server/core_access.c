@@ -157,9 +157,8 @@ void fetch_changed(struct request *r, const struct kind *kind, struct str ns, ui
 
 void request_pass_notes(struct request *r, const struct doc *notes, struct str name, bool dry_run)
 {
-    for (struct mp_iter it = mp_items(doc_path(notes, "warnings")); mp_iter_next(&it);)
-        reply_warn(r, mp_str(it.value));
-    for (struct mp_iter it = mp_items(doc_path(notes, "annotations")); mp_iter_next(&it);) {
+    mp_each(it, doc_path(notes, "warnings")) reply_warn(r, mp_str(it.value));
+    mp_each(it, doc_path(notes, "annotations")) {
         mem_auto char *key = mem_strndup(it.key.p, it.key.n);
         request_annotate(r, key, mp_str(it.value));
     }

@@ -55,7 +55,7 @@ void coverage_free(struct coverage *c)
 /* An empty list stands for everything. */
 static bool coverage_list_has(struct mp list, struct str name)
 {
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
+    mp_each(it, list)
         if (str_eq(mp_str(it.value), name)) return true;
     return !list.count;
 }
@@ -75,7 +75,7 @@ static const struct coverage_gap *coverage_next_gap(const struct coverage *c,
         struct mp kinds = doc_path(g->body, "resources");
         if (g->from_ms > s->to_ms) continue;
         if (!kinds.count) return g;
-        for (struct mp_iter it = mp_items(kinds); mp_iter_next(&it);)
+        mp_each(it, kinds)
             if (coverage_needs_kind(s, mp_str(it.value))) return g;
     }
     return NULL;
@@ -101,7 +101,7 @@ int64_t coverage_listed_ms(const struct coverage *c)
 static struct mp coverage_missing_kinds(const struct coverage *c, const struct coverage_scope *s,
                                         struct record_list *out)
 {
-    for (struct mp_iter it = mp_items(doc_path(c->source, "unrecorded")); mp_iter_next(&it);)
+    mp_each(it, doc_path(c->source, "unrecorded"))
         if (coverage_needs_kind(s, mp_str(mp_get(it.value, "resource"))))
             record_list_add(out, FIELD_VALUE(NULL, it.value));
     return record_list_end(out);
@@ -127,7 +127,7 @@ static struct mp coverage_exclusions(struct mp source, const struct coverage_sco
 {
     bool is_cluster_scoped = s->kind && !s->kind->custom && !s->kind->namespaced;
     if (s->kind == kind_namespace || s->kind == kind_crd) source = (struct mp){0};
-    for (struct mp_iter it = mp_items(mp_get(source, "exclusions")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(source, "exclusions")) {
         struct mp ns = mp_get(it.value, "namespace"), resource = mp_get(it.value, "resource");
         if (s->from_ms <= mp_i64(mp_get(it.value, "toMs"), INT64_MAX) &&
             !(ns.type && is_cluster_scoped) && coverage_pattern_matches(ns, s->ns) &&
@@ -195,7 +195,7 @@ static void coverage_put_gaps(const struct coverage *c, const struct coverage_sc
         reason = !count || str_eq(mp_str(reason), mp_str(own)) ? own : (struct mp){0};
         if (!count++) all = *g;
         if (g->from_ms < all.from_ms) all.from_ms = g->from_ms;
-        for (struct mp_iter it = mp_items(kinds); mp_iter_next(&it);)
+        mp_each(it, kinds)
             if (coverage_needs_kind(s, mp_str(it.value)) &&
                 !map_put(&named, it.value.raw.p, it.value.raw.n, out))
                 record_list_add(&names, FIELD_VALUE(NULL, it.value));
@@ -221,7 +221,7 @@ static void coverage_put_unlogged(const struct coverage_scope *s, const char *wo
                                   struct mp kinds, struct buf *out)
 {
     record_list_auto struct record_list needed = {0};
-    for (struct mp_iter it = mp_items(kinds); mp_iter_next(&it);)
+    mp_each(it, kinds)
         if (coverage_needs_kind(s, mp_str(it.value)))
             record_list_add(&needed, FIELD_VALUE(NULL, it.value));
     if (!needed.count) return;

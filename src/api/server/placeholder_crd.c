@@ -38,8 +38,7 @@ bool placeholder_crd_is_unchanged(const struct object *crd)
 
 bool placeholder_crd_fits(const struct object *crd, struct mp replacement)
 {
-    for (struct mp_iter it = mp_items(status_path(crd->status, "storedVersions"));
-         mp_iter_next(&it);)
+    mp_each(it, status_path(crd->status, "storedVersions"))
         if (named_item(mp_path(replacement, "spec.versions"), mp_str(it.value)).type == MP_END)
             return false;
     return true;

@@ -19,7 +19,7 @@ void admission_review_uid(char out[UID_TEXT])
 
 const char *admission_review_version(struct mp versions)
 {
-    for (struct mp_iter it = mp_items(versions); mp_iter_next(&it);) {
+    mp_each(it, versions) {
         if (mp_is(it.value, "v1")) return "v1";
         if (mp_is(it.value, "v1beta1")) return "v1beta1";
     }

@@ -246,8 +246,7 @@ static void apply_response(struct admission_call *v, struct policy_result *resul
     for (size_t i = 0; i < result->warnings.count; i++)
         record_list_add(&v->warnings, FIELD_TEXT(NULL, result->warnings.items[i].message));
     policy_result_put_annotations(result, &annotations);
-    for (struct mp_iter it = mp_items(mp_read_buf(&annotations)); mp_iter_next(&it);)
-        admission_call_annotate(v, it.key, mp_str(it.value));
+    mp_each(it, mp_read_buf(&annotations)) admission_call_annotate(v, it.key, mp_str(it.value));
     if (result->code) refuse(v, result);
     policy_result_free(result);
 }

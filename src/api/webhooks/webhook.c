@@ -162,9 +162,8 @@ static void apply_response_refusal(struct webhook *h, const struct admission_ans
 static void note_words(struct webhook *h, const struct admission_answer *a)
 {
     struct admission_call *v = h->of;
-    for (struct mp_iter it = mp_items(a->warnings); mp_iter_next(&it);)
-        record_list_add(&v->warnings, OMIT_EMPTY(FIELD_TEXT(NULL, it.value)));
-    for (struct mp_iter it = mp_items(a->annotations); mp_iter_next(&it);) {
+    mp_each(it, a->warnings) record_list_add(&v->warnings, OMIT_EMPTY(FIELD_TEXT(NULL, it.value)));
+    mp_each(it, a->annotations) {
         buf_auto struct buf key = BUF_INIT;
         buf_printf(&key, "%.*s/%.*s", STR_ARGS(h->name), STR_ARGS(it.key));
         admission_call_annotate(v, buf_str(&key), mp_str(it.value));

@@ -87,7 +87,7 @@ static bool claim_driver_check(struct request *r, const char *verb, bool is_on_n
 static bool claim_devices_check(struct request *r, const char *verb, bool is_on_node, struct mp one,
                                 struct mp other)
 {
-    for (struct mp_iter it = mp_items(mp_get(one, "devices")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(one, "devices")) {
         struct mp_iter there = mp_items(mp_get(other, "devices"));
         bool is_kept = false;
         while (!is_kept && mp_iter_next(&there)) is_kept = mp_same(it.value, there.value);

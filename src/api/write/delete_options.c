@@ -104,7 +104,7 @@ static void options_preconditions(struct mp body, struct delete_options *o)
 bool delete_options_read(struct request *r, struct mp doc, struct delete_options *out)
 {
     struct delete_options o = {.write = out->write, .grace_s = -1};
-    for (struct mp_iter it = mp_items(mp_get(doc, "dryRun")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(doc, "dryRun")) {
         if (!mp_is(it.value, "All"))
             return options_refuse_value(r, "dryRun", true, mp_str(it.value),
                                         "supported values: \"All\"");

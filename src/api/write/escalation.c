@@ -85,7 +85,7 @@ static size_t grants_most(const struct escalation *g)
 static void put_groups(struct mp groups, struct buf *out)
 {
     buf_putc(out, '[');
-    for (struct mp_iter it = mp_items(groups); mp_iter_next(&it);)
+    mp_each(it, groups)
         buf_printf(out, "%s\"%.*s\"", out->data[out->len - 1] == '[' ? "" : " ",
                    (int)mp_str(it.value).n, mp_str(it.value).p);
     buf_putc(out, ']');
@@ -151,8 +151,7 @@ static bool check_role(struct request *r, struct rbac_user *u, struct mp old, st
     size_t count = 0;
     if (may(r, u, "escalate", r->route.kind->resource, r->route.name)) return true;
     struct rbac_rule *rules = mem_alloc((list.count + 1) * sizeof *rules);
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
-        rbac_rule_read(it.value, &rules[count++]);
+    mp_each(it, list) rbac_rule_read(it.value, &rules[count++]);
     bool good = has_permissions(r, u, name, rules, count);
     while (count) rbac_rule_free(&rules[--count]);
     mem_free(rules);

@@ -11,10 +11,10 @@ static void prepare_secret_data(struct mp doc, struct record_list *out)
 {
     struct mp data = mp_get(doc, "data"), clear = mp_get(doc, "stringData");
     buf_auto struct buf text = BUF_INIT;
-    for (struct mp_iter it = mp_items(data); mp_iter_next(&it);)
+    mp_each(it, data)
         if (mp_get_str(clear, it.key).type != MP_STR)
             record_list_add_pair(out, it.key, FIELD_VALUE(NULL, it.value));
-    for (struct mp_iter it = mp_items(clear); mp_iter_next(&it);) {
+    mp_each(it, clear) {
         buf_clear(&text);
         base64_encode(mp_str(it.value), &text);
         record_list_add_pair(out, it.key, FIELD_TEXT(NULL, &text));
@@ -109,7 +109,7 @@ void prepare_new(const struct kind *kind, struct mp doc, struct mp user, int64_t
  * none. */
 static struct mp prepare_transition_time(struct mp conditions, struct mp one)
 {
-    for (struct mp_iter it = mp_items(conditions); mp_iter_next(&it);)
+    mp_each(it, conditions)
         if (mp_same(mp_get(it.value, "type"), mp_get(one, "type")) &&
             mp_same(mp_get(it.value, "status"), mp_get(one, "status")))
             return mp_get(it.value, "lastTransitionTime");
@@ -124,7 +124,7 @@ static void prepare_condition_times(struct mp doc, struct mp old, int64_t now_s,
         mp_put(out, doc);
         return;
     }
-    for (struct mp_iter it = mp_items(given); mp_iter_next(&it);) {
+    mp_each(it, given) {
         struct mp updated = mp_get(it.value, "lastUpdateTime"),
                   since = mp_get(it.value, "lastTransitionTime");
         if (since.type == MP_END) since = prepare_transition_time(before, it.value);

@@ -128,7 +128,7 @@ static void write_warn_finalizers(struct request *r, struct mp doc, struct mp ol
     enum { CHECKED_MAX = 64 };
     struct mp given = mp_path(doc, "metadata.finalizers");
     if (legacy_setting_is_enabled(r->api) || given.count > CHECKED_MAX) return;
-    for (struct mp_iter it = mp_items(given); mp_iter_next(&it);) {
+    mp_each(it, given) {
         struct str name = mp_str(it.value);
         if (!name.n || memchr(name.p, '/', name.n) || str_is(name, "kubernetes") ||
             str_is(name, "orphan") || str_is(name, "foregroundDeletion") ||

@@ -55,8 +55,7 @@ static void amounts_add(struct arrival_amounts *to, size_t which, int64_t amount
  * a new pod that has the key in both places. */
 static bool rule_has_merged_key(struct mp term, struct mp key)
 {
-    for (struct mp_iter it = mp_items(mp_path(term, "labelSelector.matchExpressions"));
-         mp_iter_next(&it);)
+    mp_each(it, mp_path(term, "labelSelector.matchExpressions"))
         if (str_eq(mp_str(mp_get(it.value, "key")), mp_str(key))) return true;
     return false;
 }
@@ -74,7 +73,7 @@ static void rule_copy(struct mp parent, struct str key, struct mp value, struct 
 {
     if (value.type == MP_MAP) {
         mp_put_map(out, value.count);
-        for (struct mp_iter it = mp_items(value); mp_iter_next(&it);) {
+        mp_each(it, value) {
             mp_put_str(out, it.key);
             rule_copy(value, it.key, it.value, out);
         }
@@ -82,7 +81,7 @@ static void rule_copy(struct mp parent, struct str key, struct mp value, struct 
         bool label_keys = str_is(key, "matchLabelKeys") || str_is(key, "mismatchLabelKeys");
         size_t mark = mp_begin(out);
         uint32_t count = 0;
-        for (struct mp_iter it = mp_items(value); mp_iter_next(&it);) {
+        mp_each(it, value) {
             if (label_keys && rule_has_merged_key(parent, it.value)) continue;
             rule_copy(parent, key, it.value, out);
             count++;
@@ -152,7 +151,7 @@ static void prerequisite_add(struct arrivals *a, const char *name, bool is_names
 static void namespace_require(struct arrivals *a, const char *name, struct mp labels)
 {
     record_list_auto struct record_list kept = {0};
-    for (struct mp_iter it = mp_items(labels); mp_iter_next(&it);)
+    mp_each(it, labels)
         if (!str_is(it.key, ARRIVAL_NAMESPACE_LABEL) && !str_is(it.key, ARRIVAL_LABEL) &&
             !str_starts(it.key, "pod-security.kubernetes.io/"))
             record_list_add_pair(&kept, it.key, FIELD_VALUE(NULL, it.value));
@@ -214,9 +213,9 @@ static void reduce_requests(struct mp spec, struct record_list *requests,
 
 static void reduce_ports(struct mp containers, bool only_sidecars, struct record_list *ports)
 {
-    for (struct mp_iter c = mp_items(containers); mp_iter_next(&c);) {
+    mp_each(c, containers) {
         if (only_sidecars && !mp_is(mp_get(c.value, "restartPolicy"), "Always")) continue;
-        for (struct mp_iter it = mp_items(mp_get(c.value, "ports")); mp_iter_next(&it);)
+        mp_each(it, mp_get(c.value, "ports"))
             if (mp_i64(mp_get(it.value, "hostPort"), 0))
                 record_list_add(ports, RECORD(FIELD_COPY("containerPort", it.value),
                                               FIELD_COPY("hostPort", it.value),
@@ -229,7 +228,7 @@ static void reduce_ports(struct mp containers, bool only_sidecars, struct record
  * because a garbage collector would delete the pods of an owner that it can look up and does not find. */
 static void reduce_owner(struct mp metadata, struct record_list *owners)
 {
-    for (struct mp_iter it = mp_items(mp_get(metadata, "ownerReferences")); mp_iter_next(&it);)
+    mp_each(it, mp_get(metadata, "ownerReferences"))
         if (mp_bool(mp_get(it.value, "controller"), false))
             record_list_add(owners,
                             RECORD(FIELD_TEXT("apiVersion", "bench.logship/v1"),
@@ -254,7 +253,7 @@ static void reduce_pod(struct arrivals *a, struct arrival_source from, struct ar
     reduce_ports(mp_get(spec, "initContainers"), true, &ports);
     reduce_owner(metadata, &owners);
     record_list_add(&tolerations, RECORD(OWN_TAINT, FIELD_TEXT("operator", "Exists")));
-    for (struct mp_iter it = mp_items(mp_get(spec, "tolerations")); mp_iter_next(&it);)
+    mp_each(it, mp_get(spec, "tolerations"))
         if (!taint_is_automatic(it.value) || !mp_is(mp_get(it.value, "effect"), "NoExecute"))
             taint_copy(it.value, &tolerations);
     struct mp affinity = rules_of(spec, "affinity", &packed_affinity),
@@ -357,7 +356,7 @@ static struct arrival_amounts node_capacity_of(struct mp allocatable)
         amounts_add(&capacity, AMOUNT_CPU, milli);
     amounts_add(&capacity, AMOUNT_MEMORY, resource_count(mp_get(allocatable, "memory")));
     amounts_add(&capacity, AMOUNT_PODS, resource_count(mp_get(allocatable, "pods")));
-    for (struct mp_iter it = mp_items(allocatable); mp_iter_next(&it);)
+    mp_each(it, allocatable)
         if (resource_is_gpu(it.key)) amounts_add(&capacity, AMOUNT_GPU, resource_count(it.value));
     return capacity;
 }
@@ -371,7 +370,7 @@ const struct arrival_node_state *arrival_node_state_of(struct arrivals *a,
     buf_auto struct buf packed = BUF_INIT;
     bool cordoned = mp_bool(mp_get(spec, "unschedulable"), false);
     /* The nodes of a replay are always healthy, so the taint of an unhealthy node would be removed again. */
-    for (struct mp_iter it = mp_items(mp_get(spec, "taints")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(spec, "taints")) {
         if (taint_is_automatic(it.value))
             cordoned = true;
         else if (!mp_is(mp_get(it.value, "key"), ARRIVAL_LABEL))

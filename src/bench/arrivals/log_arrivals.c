@@ -84,7 +84,7 @@ static void log_count_gaps(struct log_follower *f, const struct object *pod, str
     struct str scheduler = mp_str(mp_get(spec, "schedulerName"));
     char claim[CLAIM_NAME];
     bool claims = false;
-    for (struct mp_iter it = mp_items(mp_get(spec, "volumes")); mp_iter_next(&it);)
+    mp_each(it, mp_get(spec, "volumes"))
         claims |= pod_claim_name(object_name(pod), it.value, claim);
     f->gaps[GAP_CLAIMS] += claims;
     f->gaps[GAP_DEVICES] += mp_at(mp_get(spec, "resourceClaims"), 0).type != MP_END;

@@ -43,8 +43,7 @@ struct summary summary_of_samples(const struct mp *results, size_t rounds, const
     bool has_range = true;
     for (size_t i = 0; i < rounds; i++) {
         size_t first = n;
-        for (struct mp_iter it = mp_items(mp_get(results[i], name)); mp_iter_next(&it);)
-            values[n++] = result_number(it.value);
+        mp_each(it, mp_get(results[i], name)) values[n++] = result_number(it.value);
         has_range &= n - first >= needed;
         if (!has_range) continue;
         bench_sort(values + first, n - first);
@@ -85,7 +84,7 @@ void comparison_table(const struct mp *here, const struct mp *there, size_t roun
     if (!json) buf_printf(out, "%-26s  %-30s  %-30s  %s\n", "", "this build", "the other", "ratio");
     buf_puts(out, json ? "{" : "");
     bool first = true;
-    for (struct mp_iter it = mp_items(here[0]); mp_iter_next(&it);) {
+    mp_each(it, here[0]) {
         if (!result_is_number(it.value)) continue;
         struct summary a = summary_of(here, rounds, it.key), b = summary_of(there, rounds, it.key);
         if (json) {
@@ -127,13 +126,13 @@ static struct summary summary_of_array(struct mp rounds, struct str name)
 {
     mem_auto struct mp *maps = mem_alloc((rounds.count + 1ULL) * sizeof *maps);
     size_t count = 0;
-    for (struct mp_iter it = mp_items(rounds); mp_iter_next(&it);) maps[count++] = it.value;
+    mp_each(it, rounds) maps[count++] = it.value;
     return summary_of(maps, count, name);
 }
 
 void comparison_add_ranges(struct mp rounds, struct record_list *out)
 {
-    for (struct mp_iter it = mp_items(mp_at(rounds, 0)); mp_iter_next(&it);) {
+    mp_each(it, mp_at(rounds, 0)) {
         if (!result_is_number(it.value)) continue;
         const struct summary s = summary_of_array(rounds, it.key);
         record_list_add_pair(out, it.key,
@@ -151,7 +150,7 @@ struct result_names {
 static void result_names_merge(struct result_names *names, struct mp results)
 {
     size_t after = 0;
-    for (struct mp_iter it = mp_items(results); mp_iter_next(&it);) {
+    mp_each(it, results) {
         size_t at = 0;
         if (!result_is_number(it.value)) continue;
         while (at < names->count && !str_eq(names->items[at], it.key)) at++;

@@ -33,11 +33,10 @@ static void replay_patch_map(const struct buf *before, const struct buf *after, 
                              struct record_list *out)
 {
     struct mp wanted = mp_path(mp_read_buf(after), path);
-    for (struct mp_iter it = mp_items(mp_path(mp_read_buf(before), path)); mp_iter_next(&it);)
+    mp_each(it, mp_path(mp_read_buf(before), path))
         if (mp_get_str(wanted, it.key).type == MP_END)
             record_list_add_pair(out, it.key, FIELD_NULL(NULL));
-    for (struct mp_iter it = mp_items(wanted); mp_iter_next(&it);)
-        record_list_add_pair(out, it.key, FIELD_VALUE(NULL, it.value));
+    mp_each(it, wanted) record_list_add_pair(out, it.key, FIELD_VALUE(NULL, it.value));
 }
 
 /* Writes a node's status, by creating the node or with a patch, and then its labels and spec. A new node needs the

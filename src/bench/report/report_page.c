@@ -165,7 +165,7 @@ static void report_put_table(const struct report_section *s, struct buf *out)
     }
     buf_puts(out, "<tbody>\n");
     for (size_t i = 0; i < s->count; i++) {
-        for (struct mp_iter it = mp_items(s->runs[i].figures); mp_iter_next(&it);) {
+        mp_each(it, s->runs[i].figures) {
             size_t first = 0;
             while (first < i && mp_get_str(s->runs[first].figures, it.key).type == MP_END) first++;
             if (first == i) report_put_row(s, it.key, out);

@@ -16,7 +16,7 @@ struct tracked_pod *pod_tracker_entry(struct tracked_namespace *ns, struct str n
 
 bool tracked_pod_matches(const struct tracked_pod *pod, struct mp selector)
 {
-    for (struct mp_iter it = mp_items(selector); mp_iter_next(&it);)
+    mp_each(it, selector)
         if (!mp_same(mp_get_str(mp_read_buf(&pod->labels), it.key), it.value)) return false;
     return true;
 }
@@ -90,7 +90,7 @@ static void tracker_on_slice(void *ctx, struct mp slice, bool deleted)
     struct pod_tracker *t = ctx;
     struct tracked_namespace *ns = tracker_namespace(t, mp_get(slice, "metadata"));
     if (!ns) return;
-    for (struct mp_iter it = mp_items(mp_get(slice, "endpoints")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(slice, "endpoints")) {
         struct str name = mp_str(mp_path(it.value, "targetRef.name"));
         if (!name.n || !mp_bool(mp_path(it.value, "conditions.ready"), true)) continue;
         struct tracked_pod *pod = pod_tracker_entry(ns, name);

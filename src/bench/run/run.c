@@ -128,7 +128,7 @@ void run_workload(const struct loaded_workload *w, const struct run_options *opt
     measurement_free(&r.measurement);
     record_list_auto struct record_list warnings = r.api.warnings;
     r.api.warnings = (struct record_list){0};
-    for (struct mp_iter it = mp_items(record_list_end(&warnings)); mp_iter_next(&it);)
+    mp_each(it, record_list_end(&warnings))
         workload_note(&out->notes, "the server warned: %.*s", STR_ARGS(it.value.s));
     api_begin_cleanup(&r.api);
     if (!cluster->temporary && !options->keeps_objects && run_cleanup(&r)) {

@@ -11,7 +11,7 @@ int run_discover_kinds(struct run *r, const struct plan_step *step)
 {
     const struct step_templates *all = &r->workload->templates[step->index];
     for (size_t i = 0; i < all->count; i++)
-        for (struct mp_iter it = mp_items(r->templates[step->index][i].kept[0]); mp_iter_next(&it);)
+        mp_each(it, r->templates[step->index][i].kept[0])
             for (int tries = 0; tries < DISCOVERY_TRIES && !run_discover(r, it.value); tries++)
                 if (api_pause(&r->api, 0.2)) break;
     return r->api.err.code;
@@ -70,7 +70,7 @@ static bool may_replace(struct run *r, const struct buf *object, struct str name
 
 void run_put_subresources(const struct plan_step *step, struct buf *path)
 {
-    for (struct mp_iter it = mp_items(step->subresources); mp_iter_next(&it);) {
+    mp_each(it, step->subresources) {
         buf_putc(path, '/');
         http_put_escaped(it.value.s, "", path);
     }

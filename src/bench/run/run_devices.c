@@ -30,8 +30,7 @@ static struct mp_iter list_objects(struct run *r, const char *collection, bool o
             rc = api_fail(&r->api, E_INVALID, "GET %s: the response is not a list of objects",
                           collection);
         if (rc) return mp_items((struct mp){0});
-        for (struct mp_iter it = mp_items(page.items); mp_iter_next(&it);)
-            record_list_add(&items, FIELD_VALUE(NULL, it.value));
+        mp_each(it, page.items) record_list_add(&items, FIELD_VALUE(NULL, it.value));
     } while (list_pager_has_more(&pager));
     record_write(&packed, FIELD_LIST(NULL, &items));
     return mp_items(settings_keep(r->arena, &packed));

@@ -48,8 +48,7 @@ const struct api_resource *run_discover(struct run *r, struct mp object)
     mem_auto char *prefix = api_prefix(object);
     buf_auto struct buf list = BUF_INIT;
     if (found || api_call(&r->api, "GET", prefix, FIELD_NONE, &list) != 200) return found;
-    for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&list), "resources"));
-         mp_iter_next(&it);) {
+    mp_each(it, mp_get(mp_read_buf(&list), "resources")) {
         struct str name = mp_str(mp_get(it.value, "name"));
         if (name.n && !memchr(name.p, '/', name.n) &&
             mp_same(mp_get(it.value, "kind"), mp_get(object, "kind")))
@@ -92,7 +91,7 @@ int run_expand(struct run *r, const struct plan_step *step, const struct step_te
         objects = mp_read_buf(&expanded);
     }
     record_list_auto struct record_list adapted = {0};
-    for (struct mp_iter it = mp_items(objects); mp_iter_next(&it);) {
+    mp_each(it, objects) {
         buf_clear(&object);
         mp_put(&object, it.value);
         if (!known_resource(r, it.value)) workload_upgrade_device_api(&object);

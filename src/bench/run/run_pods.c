@@ -16,8 +16,7 @@ static void explain_waiting_pod(struct run *r, const struct tracked_namespace *n
     buf_auto struct buf object = BUF_INIT;
     struct str why = STR("no scheduler has tried to place it");
     if (api_call(&r->api, "GET", path, FIELD_NONE, &object) != 200) return;
-    for (struct mp_iter it = mp_items(mp_path(mp_read_buf(&object), "status.conditions"));
-         mp_iter_next(&it);)
+    mp_each(it, mp_path(mp_read_buf(&object), "status.conditions"))
         if (mp_is(mp_get(it.value, "type"), "PodScheduled"))
             why = mp_str(mp_get(it.value, "message"));
     buf_printf(out, "; %s: %.*s", pod->name, STR_ARGS(why));
@@ -229,7 +228,7 @@ static void delete_collection_next(struct api_task *t)
     const struct plan_step *step = t->job->subject;
     buf_auto struct buf selector = BUF_INIT;
     if (t->stage) return;
-    for (struct mp_iter it = mp_items(step->selector); mp_iter_next(&it);) {
+    mp_each(it, step->selector) {
         buf_puts(&selector, selector.len ? "," : "?labelSelector=");
         http_put_escaped(it.key, "", &selector);
         buf_puts(&selector, "%3D");

@@ -200,8 +200,7 @@ static int prepare_step(struct run *r, const struct plan_step *step, struct prep
     for (size_t i = 0; !rc && i < sources->count; i++) {
         all[i].source = &sources->items[i];
         /* The expansion converts objects only if the cluster does not serve their version. */
-        for (struct mp_iter it = mp_items(all[i].source->first); mp_iter_next(&it);)
-            run_discover(r, it.value);
+        mp_each(it, all[i].source->first) run_discover(r, it.value);
         rc = expand_template(r, step, &all[i], p);
         if (rc || !validates) continue;
         for (struct mp_iter it = mp_items(all[i].kept[0]); !rc && mp_iter_next(&it);)

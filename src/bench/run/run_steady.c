@@ -40,8 +40,7 @@ static int application_expand(struct run *r, uint64_t index, struct application 
 static uint64_t application_pods(const struct buf *objects)
 {
     uint64_t pods = 0;
-    for (struct mp_iter it = mp_items(mp_read_buf(objects)); mp_iter_next(&it);)
-        pods += run_pods_of(it.value);
+    mp_each(it, mp_read_buf(objects)) pods += run_pods_of(it.value);
     return pods;
 }
 
@@ -82,7 +81,7 @@ static void replace_application_next(struct api_task *t)
 
 static bool application_has_pod(const struct application *a, const char *pod)
 {
-    for (struct mp_iter it = mp_items(mp_read_buf(&a->objects)); mp_iter_next(&it);) {
+    mp_each(it, mp_read_buf(&a->objects)) {
         struct str name = mp_str(mp_path(it.value, "metadata.name"));
         if (name.n && !strncmp(pod, name.p, name.n) && pod[name.n] == '-') return true;
     }

@@ -28,7 +28,7 @@ static int read_template_file(const char *workload_path, const char *path, struc
 static void note_needs(struct arena *arena, const struct plan_step *step, struct mp objects,
                        struct loaded_workload *w)
 {
-    for (struct mp_iter it = mp_items(objects); mp_iter_next(&it);) {
+    mp_each(it, objects) {
         struct mp kind = mp_get(it.value, "kind"), spec = mp_get(it.value, "spec");
         struct mp scheduler = mp_get(spec, "schedulerName");
         w->updates_pods |= step->opcode == STEP_UPDATE_ANY && mp_is(kind, "Pod");
@@ -109,8 +109,7 @@ static const struct plan_step *find_replaceable(const struct loaded_workload *w)
         last[-2].opcode != STEP_CREATE_ANY || last[-2].count < 2 || !last[-2].ns ||
         last[-1].stage != STAGE_SERVING)
         return NULL;
-    for (struct mp_iter it = mp_items(w->templates[last[-2].index].items->first);
-         mp_iter_next(&it);)
+    mp_each(it, w->templates[last[-2].index].items->first)
         if (!mp_str(mp_path(it.value, "metadata.name")).n || mp_is(mp_get(it.value, "kind"), "Pod"))
             return NULL;
     return last - 2;

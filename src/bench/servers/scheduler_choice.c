@@ -37,7 +37,7 @@ static const char *command_title(const char *text)
 static const char *config_scheduler_name(struct mp config)
 {
     const struct mp profiles = mp_get(config, "profiles");
-    for (struct mp_iter it = mp_items(profiles); mp_iter_next(&it);) {
+    mp_each(it, profiles) {
         const struct str name = mp_str(mp_get(it.value, "schedulerName"));
         if (!name.n || str_is(name, "default-scheduler")) return NULL;
     }

@@ -12,7 +12,7 @@
 
 static void keep_notes(struct suite_entry *e, const char *side, struct record_list *notes)
 {
-    for (struct mp_iter it = mp_items(record_list_end(notes)); mp_iter_next(&it);) {
+    mp_each(it, record_list_end(notes)) {
         mem_auto char *text =
             mem_printf("%s%s%.*s", side ? side : "", side ? ": " : "", STR_ARGS(it.value.s));
         const struct buf *known = &e->notes.items;

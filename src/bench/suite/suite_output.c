@@ -25,11 +25,9 @@ void suite_put_remarks(const struct suite_entry *e, struct buf *out)
     buf_auto struct buf notes = BUF_INIT;
     mem_auto char *failure =
         mem_printf("%s%s%s", str_not_null(e->failed_side), e->failed_side ? ": " : "", e->err.text);
-    for (struct mp_iter it = mp_items(e->loaded.plan.unapplied); mp_iter_next(&it);)
-        put_remark("not applied", it.value.s, out);
+    mp_each(it, e->loaded.plan.unapplied) put_remark("not applied", it.value.s, out);
     if (e->err.code) put_remark(suite_verdict(e), str_of(failure), out);
-    for (struct mp_iter it = mp_items(array_of(&e->notes, &notes)); mp_iter_next(&it);)
-        put_remark("note", it.value.s, out);
+    mp_each(it, array_of(&e->notes, &notes)) put_remark("note", it.value.s, out);
 }
 
 static void put_name_column(const struct suite *s, const char *name, struct buf *out)
@@ -241,7 +239,7 @@ static void add_entry_json(const struct suite *s, const struct suite_entry *e,
                                               FIELD_TEXT("error", e->side_errors[side].text)));
         for (struct mp_iter r = mp_items(array_of(&e->rounds[side], &packed)); mp_iter_next(&r);
              round++)
-            for (struct mp_iter m = mp_items(r.value); mp_iter_next(&m);)
+            mp_each(m, r.value)
                 record_list_add(measurement_is_of_operations(m.value) ? &operations
                                 : is_of_idleness(m.value)             ? &idle
                                                                       : &measurements,

@@ -28,7 +28,7 @@ static void upgrade_items(struct buf *object, const char *path,
     record_list_auto struct record_list items = {0};
     struct mp list = mp_path(mp_read_buf(object), path);
     if (list.type != MP_ARRAY) return;
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+    mp_each(it, list) {
         if (it.value.type != MP_MAP) return; /* The server explains what is wrong. */
         upgrade(it.value, &items);
     }

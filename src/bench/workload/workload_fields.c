@@ -55,7 +55,7 @@ int settings_param(struct settings_reader *r, struct mp reference, struct mp *ou
 
 static bool holds_only_text(struct mp container)
 {
-    for (struct mp_iter it = mp_items(container); mp_iter_next(&it);)
+    mp_each(it, container)
         if (it.value.type != MP_STR) return false;
     return true;
 }
@@ -120,7 +120,7 @@ int workload_fields_read(struct settings_reader *r, const struct workload_field 
     if (map.type != MP_MAP) return error_set(err, E_INVALID, "must be a map");
     /* References to parameters are read in a second pass, because they take precedence. */
     for (int references = 0; references < 2; references++) {
-        for (struct mp_iter it = mp_items(map); mp_iter_next(&it);) {
+        mp_each(it, map) {
             const struct workload_field *plain = find_setting(table, variant, it.key, ""),
                                         *s = plain;
             if (!s && r->params.type == MP_MAP) s = find_setting(table, variant, it.key, "Param");

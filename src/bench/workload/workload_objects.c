@@ -42,7 +42,7 @@ static void put_typed_value(const struct field *f, struct mp value, struct buf *
 static void put_typed_object(const struct type *type, struct mp object, struct buf *out)
 {
     mp_put_map(out, object.count);
-    for (struct mp_iter it = mp_items(object); mp_iter_next(&it);) {
+    mp_each(it, object) {
         const struct field *f = field_in_any_case(type, it.key);
         mp_put_str(out, f ? str_of(f->name) : it.key);
         bool list = f && f->shape == SHAPE_LIST && it.value.type == MP_ARRAY;
@@ -51,7 +51,7 @@ static void put_typed_object(const struct type *type, struct mp object, struct b
         if (f && !list && !map) put_typed_value(f, it.value, out);
         if (!list && !map) continue;
         (list ? mp_put_array : mp_put_map)(out, it.value.count);
-        for (struct mp_iter item = mp_items(it.value); mp_iter_next(&item);) {
+        mp_each(item, it.value) {
             if (map) mp_put_str(out, item.key);
             put_typed_value(f, item.value, out);
         }
@@ -215,7 +215,7 @@ void workload_adapt_node(struct buf *node, const struct plan_step *step, uint64_
     for (struct mp_iter it = mp_items(allocatable); it.map && mp_iter_next(&it);)
         if (mp_get_str(step->allocatable, it.key).type == MP_END)
             record_list_add_pair(&resources, it.key, FIELD_VALUE(NULL, it.value));
-    for (struct mp_iter it = mp_items(step->allocatable); mp_iter_next(&it);)
+    mp_each(it, step->allocatable)
         record_list_add_pair(&resources, it.key, FIELD_VALUE(NULL, it.value));
     workload_object_set(
         node,
@@ -234,10 +234,10 @@ void workload_csi_node(const struct plan_step *step, struct str name, struct buf
 {
     record_list_auto struct record_list drivers = {0};
     buf_auto struct buf plugins = BUF_INIT;
-    for (struct mp_iter it = mp_items(step->csi_allocatable); mp_iter_next(&it);)
+    mp_each(it, step->csi_allocatable)
         record_list_add(&drivers, RECORD(FIELD_TEXT("name", it.key), FIELD_TEXT("nodeID", name),
                                          FIELD_VALUE("allocatable", it.value)));
-    for (struct mp_iter it = mp_items(step->migrated_plugins); mp_iter_next(&it);)
+    mp_each(it, step->migrated_plugins)
         buf_printf(&plugins, "%s%.*s", plugins.len ? "," : "", STR_ARGS(it.value.s));
     record_write(
         out, RECORD(FIELD_TEXT("apiVersion", "storage.k8s.io/v1"), FIELD_TEXT("kind", "CSINode"),

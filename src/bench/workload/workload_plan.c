@@ -67,7 +67,7 @@ static int read_threshold(const struct workload_settings *s, const char *topic,
     struct mp value = s->threshold;
     if (value.type == MP_MAP && (value = threshold_of_topic(value, topic)).type == MP_END) {
         buf_auto struct buf topics = BUF_INIT;
-        for (struct mp_iter it = mp_items(s->threshold); mp_iter_next(&it);)
+        mp_each(it, s->threshold)
             buf_printf(&topics, "%s%.*s", topics.len ? ", " : "", STR_ARGS(it.key));
         if (topics.len)
             workload_note(unapplied, "the thresholds for the topics %s; choose one with --topic",
@@ -96,7 +96,7 @@ static int read_threshold(const struct workload_settings *s, const char *topic,
 
 static void put_gates(struct mp gates, struct mp overridden, struct buf *out)
 {
-    for (struct mp_iter it = mp_items(gates); mp_iter_next(&it);)
+    mp_each(it, gates)
         if (mp_get_str(overridden, it.key).type == MP_END)
             buf_printf(out, "%s%.*s=%s", out->len ? "," : "", STR_ARGS(it.key),
                        mp_bool(it.value, false) ? "true" : "false");
@@ -116,7 +116,7 @@ static void list_unapplied(const struct workload_settings *s, const struct setti
                       "metricsCollectorConfig, which reads metrics inside kube-scheduler");
     const struct mp given[] = {s->params, r->overrides};
     for (size_t i = 0; i < COUNT_OF(given); i++)
-        for (struct mp_iter it = mp_items(given[i]); mp_iter_next(&it);)
+        mp_each(it, given[i])
             if (!map_get(&r->used, it.key.p, it.key.n))
                 workload_note(unapplied, "the parameter %.*s, which no step uses",
                               STR_ARGS(it.key));

@@ -155,7 +155,7 @@ static int resolve_template_params(struct settings_reader *r, struct plan_step *
     if (s->template_params.type != MP_MAP) return 0;
     buf_auto struct buf packed = BUF_INIT;
     record_list_auto struct record_list params = {0};
-    for (struct mp_iter it = mp_items(s->template_params); mp_iter_next(&it);) {
+    mp_each(it, s->template_params) {
         struct mp value = it.value;
         int rc = str_starts(mp_str(value), "$") ? settings_param(r, value, &value, err) : 0;
         if (rc) return error_wrap(err, rc, "templateParams");

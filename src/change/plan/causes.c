@@ -176,14 +176,12 @@ bool causes_find(struct planner *p, struct consequence *c)
     bool has_others = false;
     int best = 0;
     if (c->field) return true;
-    plan_each_step(s, p)
-    {
+    plan_each_step(s, p) {
         if (given ? s != given : !s->has_effect) continue;
         has_others |= last && (!s->write || s->write != last->write);
         last = s;
     }
-    plan_each_step(s, p)
-    {
+    plan_each_step(s, p) {
         if (given ? s != given : !s->has_effect) continue;
         int score = has_others ? causes_score_step(p, c, s) : 1,
             of_field = s->verb >= PLAN_DELETE ? 2 * SIGN : 0;

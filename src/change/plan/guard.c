@@ -32,7 +32,7 @@ static struct record_field guard_blank(struct guard *g, struct mp parent, const 
 {
     record_list_auto struct record_list pairs = {0};
     buf_auto struct buf map = BUF_INIT;
-    value_each(it, parent, key) {
+    mp_path_each(it, parent, key) {
         bool stays = it.value.type != MP_STR || secret_values_is_harmless_annotation(it.key);
         record_list_add_pair(&pairs, it.key,
                              stays ? FIELD_VALUE(NULL, it.value) : FIELD_TEXT(NULL, "e30="));
@@ -202,7 +202,7 @@ static bool harm_is_new(struct guard *g, struct mp c)
     if (size > workload_size(v.now) &&
         (keeps_pods ? !str_is(reason, "config") : text_has(reason, "full|quota")))
         return false;
-    value_each(it, c, "affected") harm_involve_named(&h, it.value);
+    mp_path_each(it, c, "affected") harm_involve_named(&h, it.value);
     return h.is_unknown || harm_is_in_references(&h, v.then) || h.has_later_change ||
            (is_of_pods && is_now && workload_is_healthy(v.then));
 }
@@ -229,7 +229,7 @@ static void guard_list_limits(struct guard *g, struct mp report, struct record_l
 {
     if (mp_get(report, "truncated").type || warnings->count == WARNINGS_MAX)
         record_list_add(warnings, FIELD_TEXT(NULL, "there may be further consequences"));
-    value_each(it, report, "notChecked")
+    mp_path_each(it, report, "notChecked")
         if (mp_is(mp_get(it.value, "topic"), "unreadable"))
             record_list_add(
                 warnings,
@@ -264,7 +264,7 @@ static int guard_attempt(struct guard *g, struct attempt *out, struct error *err
         clock_now_ms() < request.end_ms ? plan_run(g->source, &request, &report, err) : E_TIMEOUT;
     if (clock_now_ms() >= request.end_ms) return error_set(err, E_TIMEOUT, "the time ran out");
     if (rc) return rc;
-    value_each(it, mp_read_buf(&report), "consequences") {
+    mp_path_each(it, mp_read_buf(&report), "consequences") {
         struct guarded *cause = origins[value_int(it.value, "cause.write", (int64_t)count - 1)];
         bool is_harm = mp_is(mp_get(it.value, "severity"), "harm");
         struct str action = value_str(it.value, "cause.action");

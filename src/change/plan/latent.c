@@ -136,15 +136,17 @@ static void latent_run(struct planner *p, enum plan_phase phase, const struct bu
 /* Returns whether a step has changed the parameters of an admission policy, which may apply to any pod. */
 static bool latent_changes_parameters(struct planner *p)
 {
-    world_each_kind(kind, p->changed->world) if (strstr(kind->resource, "admissionpolicybindings"))
-        world_each(a, p->changed->world, kind, NULL)
-    {
-        struct mp reference = object_field(a->object, "spec.paramRef");
-        plan_each_step(s, p) if (s->has_effect && reference.type &&
-                                 (s->key.kind->custom || s->key.kind == kind_configmap) &&
-                                 (mp_get(reference, "selector").type ||
-                                  str_eq(value_str(reference, "name"), s->key.name))) return true;
-    }
+    world_each_kind(kind, p->changed->world)
+        if (strstr(kind->resource, "admissionpolicybindings"))
+            world_each(a, p->changed->world, kind, NULL) {
+                struct mp reference = object_field(a->object, "spec.paramRef");
+                plan_each_step(s, p)
+                    if (s->has_effect && reference.type &&
+                        (s->key.kind->custom || s->key.kind == kind_configmap) &&
+                        (mp_get(reference, "selector").type ||
+                         str_eq(value_str(reference, "name"), s->key.name)))
+                        return true;
+            }
     return false;
 }
 
@@ -163,10 +165,11 @@ static struct new_rules latent_find_rules(struct planner *p, istr ns, bool chang
                           steps_change(p, "poddisruptionbudgets", ns),
                           steps_change(p, WORKLOADS, ns),
                           .nodes = steps_change(p, "nodes", ns)};
-    world_each(a, p->changed->world, kind_quota, ns) r.quota |=
-        r.shape ||
-        !mp_same(object_status_root(a->object),
-                 object_status_root(world_find(p->unchanged->world, object_key_of(a->object))));
+    world_each(a, p->changed->world, kind_quota, ns)
+        r.quota |=
+            r.shape ||
+            !mp_same(object_status_root(a->object),
+                     object_status_root(world_find(p->unchanged->world, object_key_of(a->object))));
     return r;
 }
 

@@ -133,8 +133,7 @@ static void losses_check_schema(struct planner *p, struct plan_step *s, const st
     const struct simulation_call get = {.method = "GET"};
     const struct kind *kind = kind_borrow(s->key.name);
     if (!t || !kind) return;
-    world_each(a, p->snapshot, kind, NULL)
-    {
+    world_each(a, p->snapshot, kind, NULL) {
         buf_auto struct buf paths = BUF_INIT;
         struct consequence c = {SYMPTOM_DATA, object_key_of(a->object),
                                 "loses fields that the new schema lacks", .cause = s};
@@ -166,21 +165,23 @@ void losses_compare(struct planner *p)
 {
     struct map cascades = {0};
     struct cascade *c;
-    world_each_kind(kind, p->unchanged->world) world_each(a, p->unchanged->world, kind, NULL)
-    {
-        const struct object *now =
-            unless_deleted(world_find(p->changed->world, object_key_of(a->object)));
-        bool stays = now && (kind != kind_pvc || uid_equal(&now->id->uid, &a->uid));
-        if (!stays && !a->object->deleted_s && world_find(p->snapshot, object_key_of(a->object)) &&
-            !losses_is_derived(p->unchanged->world, a->object))
-            losses_add(p, &cascades, a->object);
-    }
+    world_each_kind(kind, p->unchanged->world)
+        world_each(a, p->unchanged->world, kind, NULL) {
+            const struct object *now =
+                unless_deleted(world_find(p->changed->world, object_key_of(a->object)));
+            bool stays = now && (kind != kind_pvc || uid_equal(&now->id->uid, &a->uid));
+            if (!stays && !a->object->deleted_s &&
+                world_find(p->snapshot, object_key_of(a->object)) &&
+                !losses_is_derived(p->unchanged->world, a->object))
+                losses_add(p, &cascades, a->object);
+        }
     for (size_t i = 0; (c = map_next(&cascades, &i)); buf_free(&c->kinds)) {
         losses_end_kind(p, c);
         c->consequence.text = plan_text(p->memory, "is deleted, and takes along %s", c->kinds.data);
         report_add(p, &c->consequence);
     }
     map_free(&cascades);
-    plan_each_step(s, p) if (s->key.kind == kind_crd && s->has_effect && s->verb < PLAN_RECREATE)
-        losses_check_schema(p, s, map_get(&p->types, s->key.name.p, s->key.name.n));
+    plan_each_step(s, p)
+        if (s->key.kind == kind_crd && s->has_effect && s->verb < PLAN_RECREATE)
+            losses_check_schema(p, s, map_get(&p->types, s->key.name.p, s->key.name.n));
 }

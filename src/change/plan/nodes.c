@@ -35,10 +35,10 @@ struct displaced_pod {
 /* A toleration with a time limit only delays the eviction. The taints of a node's conditions are not planned. */
 static bool nodes_taint_evicts(const struct object *node, const struct object *pod)
 {
-    value_each(taint, object_root(node), "spec.taints") {
+    mp_path_each(taint, object_root(node), "spec.taints") {
         bool stays = !mp_is(mp_get(taint.value, "effect"), "NoExecute") ||
                      text_has(value_str(taint.value, "key"), "/not-ready|/unreachable");
-        value_each(it, object_root(pod), "spec.tolerations")
+        mp_path_each(it, object_root(pod), "spec.tolerations")
             stays |= toleration_matches(it.value, taint.value) &&
                      !mp_get(it.value, "tolerationSeconds").type;
         if (!stays) return true;
@@ -69,7 +69,7 @@ static void nodes_list_pods(struct planner *p, const struct workload *w, struct 
         buf_append(list, &d, sizeof d);
         ready += pod_is_ready(i->pod);
         c.cause = d.step;
-        value_each(it, object_root(i->pod), "spec.volumes")
+        mp_path_each(it, object_root(i->pod), "spec.volumes")
             if (mp_get(it.value, "emptyDir").type)
                 c.text = "loses the contents of its emptyDir volumes";
     }
@@ -109,8 +109,7 @@ void nodes_carry_out(struct planner *p)
                                                              FIELD_TEXT("status", "Unknown")))));
     bool has_nodes = false;
     p->is_changing = true;
-    plan_each_step(s, p)
-    {
+    plan_each_step(s, p) {
         has_nodes |= s->key.kind == kind_node;
         if (s->verb != PLAN_DRAIN && s->verb != PLAN_LOSE_NODE) continue;
         s->has_effect = true;
@@ -120,8 +119,7 @@ void nodes_carry_out(struct planner *p)
     if (!has_nodes) return;
     for (const struct workload *w = workloads_count(p, p->changed)->first; w; w = w->next)
         nodes_list_pods(p, w, &list);
-    plan_each_step(s, p)
-    {
+    plan_each_step(s, p) {
         if (s->verb != PLAN_DRAIN && s->verb != PLAN_LOSE_NODE) continue;
         /* A lost Node stays, so its zone still counts when pods are spread. */
         const char *refusal =

@@ -20,11 +20,10 @@ static struct object *objects_version(struct simulation *fork, struct object_key
 static void objects_fill(struct planner *p, struct window *w)
 {
     struct world *const worlds[] = {p->changed->world, p->unchanged->world};
-    for (int i = 0; i < 2; i++) world_each_kind(kind, worlds[i])
-        {
+    for (int i = 0; i < 2; i++)
+        world_each_kind(kind, worlds[i]) {
             if (kind == kind_event || kind == kind_endpointslice || kind == kind_node) continue;
-            world_each(a, worlds[i], kind, NULL)
-            {
+            world_each(a, worlds[i], kind, NULL) {
                 struct object_key k = object_key_of(a->object);
                 if (a->object->deleted_s || (i && objects_version(p->changed, k)) ||
                     (kind == kind_pod && pod_is_finished(a->object)))
@@ -39,8 +38,7 @@ static void objects_fill(struct planner *p, struct window *w)
     world_each(a, p->snapshot, kind_configmap, NULL) window_put_pair(w, a->object, a->object);
     if (!window_first(w, kind_networkpolicy, ALL_NAMESPACES)) return;
     const struct object *last = NULL;
-    world_each(a, p->snapshot, kind_pod, NULL)
-    {
+    world_each(a, p->snapshot, kind_pod, NULL) {
         const struct object *top =
             pod_is_ready(a->object) ? workloads_topmost(p->snapshot, a->object) : last;
         if (top != last)
@@ -102,8 +100,7 @@ static void objects_compare_endpoints(struct planner *p, struct symptoms *all, s
         s.text = now ? "has no endpoints" : "is deleted although it has endpoints";
     else if (loses_selector)
         s.text = "loses its selector, so its endpoints no longer follow its pods";
-    window_each_server(server, w, t, PAIR_BEFORE)
-    {
+    window_each_server(server, w, t, PAIR_BEFORE) {
         struct timeline *workload = server->workload;
         if (!now && !timeline_at(w, workload, PAIR_AFTER)) continue;
         timelines_add(&s.affected, workload);
@@ -132,7 +129,7 @@ static void objects_list_foreign_bindings(struct window *w, struct buf *out)
 {
     window_each(t, w, kind_binding, ALL_NAMESPACES) {
         bool is_foreign = false;
-        value_each(it, object_root(t->first), "subjects")
+        mp_path_each(it, object_root(t->first), "subjects")
             is_foreign |= !str_eq(value_str(it.value, "namespace"), t->ns) &&
                           text_has(it.value.raw, "ServiceAccount|system:serviceaccount");
         if (is_foreign &&
@@ -172,8 +169,8 @@ int objects_compare(struct planner *p)
         bool is_changed = steps_find_effective(p, timeline_key(t)),
              is_workload = kind_has_pods(t->kind);
         if (t->kind == kind_service) {
-            window_each_server(s, &w, t, PAIR_AFTER) is_changed |=
-                steps_find_effective(p, timeline_key(s->workload)) != NULL;
+            window_each_server(s, &w, t, PAIR_AFTER)
+                is_changed |= steps_find_effective(p, timeline_key(s->workload)) != NULL;
             if (now && (is_changed ||
                         (changes_policies && (steps_change(p, "networkpolicies", istr_get(t->ns)) ||
                                               steps_change(p, "namespaces", NULL)))))

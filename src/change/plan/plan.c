@@ -97,7 +97,8 @@ static int plan_compare(struct planner *p)
         plan_fork_unchanged(p);
     if (!p->unchanged || !p->changed)
         return error_set(p->err, E_IO, "there are no file descriptors left");
-    plan_each_step(s, p) if (s->verb < PLAN_DRAIN) writes_carry_out(p, s);
+    plan_each_step(s, p)
+        if (s->verb < PLAN_DRAIN) writes_carry_out(p, s);
     simulation_settle(p->changed);
     nodes_carry_out(p);
     const struct census *before = workloads_count(p, p->unchanged),

@@ -198,9 +198,11 @@ void report_write(struct planner *p, struct buf *out)
                         RECORD(FIELD_TEXT("severity", f->is_warning ? "warning" : "harm"),
                                FIELD_ITEMS_OF(f->details)));
     }
-    plan_each_step(s, p) if (s->verb != PLAN_LOSE_ZONE) record_list_add(
-        &changes, RECORD(FIELD_TEXT("action", s->outcome ? s->outcome : "unchanged"),
-                         FIELD_VALUE("object", report_object(p, s->key))));
+    plan_each_step(s, p)
+        if (s->verb != PLAN_LOSE_ZONE)
+            record_list_add(&changes,
+                            RECORD(FIELD_TEXT("action", s->outcome ? s->outcome : "unchanged"),
+                                   FIELD_VALUE("object", report_object(p, s->key))));
     report_list_notes(p, &unchecked);
     record_write(
         out, RECORD(FIELD_TEXT("kind", "Plan"), FIELD_UINT("harm", harm),

@@ -34,8 +34,7 @@ static void scope_want_in_focus(struct planner *p, const struct api_type *t)
 
 static void scope_want_basics(struct planner *p)
 {
-    scope_each_type(t, p)
-    {
+    scope_each_type(t, p) {
         const struct kind *kind = kind_borrow(str_of(t->key));
         if (!kind) continue;
         if (kind->custom ? gateway_kind_of(kind) != GATEWAY_KINDS ||
@@ -61,8 +60,7 @@ static void scope_want_parameters(struct planner *p, struct mp policy)
 static void scope_want_related(struct planner *p)
 {
     istr ns;
-    plan_each_step(s, p)
-    {
+    plan_each_step(s, p) {
         scope_want_parameters(p, s->manifest);
         if (s->key.kind == kind_crd)
             scope_want_all(p, map_get(&p->types, s->key.name.p, s->key.name.n), NULL);
@@ -70,13 +68,15 @@ static void scope_want_related(struct planner *p)
         if (s->verb == PLAN_DELETE &&
             (s->key.ns || s->key.kind == kind_namespace || s->key.kind == kind_crd ||
              (s->key.kind && s->key.kind->custom)))
-            scope_each_type(t, p) if (t->namespaced) scope_want_all(
-                p, t, s->key.kind == kind_namespace ? istr_get(s->key.name) : s->key.ns);
+            scope_each_type(t, p)
+                if (t->namespaced)
+                    scope_want_all(
+                        p, t, s->key.kind == kind_namespace ? istr_get(s->key.name) : s->key.ns);
     }
-    world_each_kind(kind, p->snapshot) if (strstr(kind->resource, "admissionpolicies"))
-        world_each(a, p->snapshot, kind, NULL) scope_want_parameters(p, object_root(a->object));
-    world_each(a, p->snapshot, kind_pod, NULL)
-    {
+    world_each_kind(kind, p->snapshot)
+        if (strstr(kind->resource, "admissionpolicies"))
+            world_each(a, p->snapshot, kind, NULL) scope_want_parameters(p, object_root(a->object));
+    world_each(a, p->snapshot, kind_pod, NULL) {
         if (a->object->node &&
             plan_map_get(&p->steps_by_key,
                          (struct object_key){kind_node, NULL, istr_str(a->object->node)}))
@@ -95,10 +95,12 @@ static void scope_want_related(struct planner *p)
 static void scope_want_definitions(struct planner *p)
 {
     const struct api_type *crds = plan_type(p, kind_crd->key);
-    plan_each_step(s, p) if (s->key.kind && s->key.kind->custom)
-        snapshot_want(p, crds, NULL, str_of(s->key.kind->key), NULL);
-    world_each_kind(kind, p->snapshot) if (kind->custom && world_count(p->snapshot, kind))
-        snapshot_want(p, crds, NULL, str_of(kind->key), NULL);
+    plan_each_step(s, p)
+        if (s->key.kind && s->key.kind->custom)
+            snapshot_want(p, crds, NULL, str_of(s->key.kind->key), NULL);
+    world_each_kind(kind, p->snapshot)
+        if (kind->custom && world_count(p->snapshot, kind))
+            snapshot_want(p, crds, NULL, str_of(kind->key), NULL);
 }
 
 int scope_read(struct planner *p)
@@ -118,13 +120,14 @@ int scope_read(struct planner *p)
                        "this change concerns the whole cluster, so its plan needs the permission "
                        "to list pods in all namespaces");
     if (rc) return rc;
-    plan_each_step(s, p) if (s->type.key && s->verb < PLAN_DRAIN) snapshot_want(
-        p, s->has_new_type ? plan_type(p, s->type.key) : &s->type, s->key.ns, s->key.name, NULL);
+    plan_each_step(s, p)
+        if (s->type.key && s->verb < PLAN_DRAIN)
+            snapshot_want(p, s->has_new_type ? plan_type(p, s->type.key) : &s->type, s->key.ns,
+                          s->key.name, NULL);
     if ((rc = snapshot_fetch(p)) || (rc = steps_expand(p))) return rc;
     scope_want_related(p);
     if ((rc = snapshot_fetch(p))) return rc;
-    plan_each_step(s, p)
-    {
+    plan_each_step(s, p) {
         if (s->verb != PLAN_DELETE || (s->key.kind != kind_crd && s->key.kind != kind_namespace))
             continue;
         struct object_key held = {kind_pvc, .ns = istr_get(s->key.name)};

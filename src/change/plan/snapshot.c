@@ -178,7 +178,7 @@ static struct doc *snapshot_pod_outline(struct object *pod)
                         RECORD(FIELD_COPY("restartPolicy", it.value), FIELD_COPY("name", it.value),
                                FIELD_COPY("image", it.value), FIELD_COPY("resources", it.value),
                                FIELD_COPY("ports", it.value)));
-    value_each(it, spec, "volumes")
+    mp_path_each(it, spec, "volumes")
         if (!mp_get(it.value, "projected").type)
             record_list_add(&volumes, FIELD_VALUE(NULL, it.value));
     return RECORD_DOC(
@@ -318,7 +318,7 @@ static void snapshot_keep_dependent(struct planner *p, struct object *o)
 {
     record_list_auto struct record_list owners = {0};
     bool lacks_owner = false;
-    value_each(it, object_root(o), "metadata.ownerReferences") {
+    mp_path_each(it, object_root(o), "metadata.ownerReferences") {
         struct uid uid;
         bool is_read = owner_reference_uid(it.value, &uid) && world_by_uid(p->snapshot, &uid);
         lacks_owner |= !is_read;
@@ -334,8 +334,7 @@ static void snapshot_keep_dependent(struct planner *p, struct object *o)
 void snapshot_fill_gaps(struct planner *p)
 {
     const struct object_key system = {kind_namespace, NULL, STR(LEGACY_BEHAVIOR_NAMESPACE)};
-    plan_each_step(s, p)
-    {
+    plan_each_step(s, p) {
         if (!s->key.kind) continue;
         if (s->key.kind->custom && !s->has_new_type) snapshot_assume_definition(p, &s->type);
         if (s->verb == PLAN_DELETE) snapshot_assume(p, s->key);
@@ -343,11 +342,9 @@ void snapshot_fill_gaps(struct planner *p)
         references_each(s->key.kind->key, s->manifest, snapshot_assume_named,
                         &(struct assumption){p, s->key.ns});
     }
-    world_each_kind(kind, p->snapshot)
-    {
+    world_each_kind(kind, p->snapshot) {
         if (kind->custom) snapshot_assume_definition(p, plan_type(p, kind->key));
-        world_each(a, p->snapshot, kind, NULL)
-        {
+        world_each(a, p->snapshot, kind, NULL) {
             snapshot_keep_dependent(p, a->object);
             snapshot_assume(p, (struct object_key){kind_namespace, NULL, istr_str(a->ns)});
             snapshot_assume(p, (struct object_key){kind_node, NULL, istr_str(a->object->node)});
@@ -388,8 +385,7 @@ static void snapshot_find_service_ranges(struct planner *p, struct dry_run_optio
         p->snapshot, kind_by_key(STR("servicecidrs.networking.k8s.io")), NULL, STR("kubernetes"));
     struct mp list = object_field(cidr, "spec.cidrs");
     struct ip ip;
-    world_each(a, p->snapshot, kind_service, NULL)
-    {
+    world_each(a, p->snapshot, kind_service, NULL) {
         struct mp addresses = object_field(a->object, "spec.clusterIPs");
         if (!cidr && addresses.count > list.count && !mp_is(mp_at(addresses, 0), "None"))
             list = addresses;
@@ -424,8 +420,9 @@ struct simulation *snapshot_fork(struct planner *p, bool is_changed)
     snapshot_find_service_ranges(p, &options.leader);
     w->revision = p->snapshot->revision;
     w->time_ms = p->source->time_ms;
-    world_each_kind(kind, p->snapshot) world_each(a, p->snapshot, kind, NULL)
-        simulation_put(w, simulation_copy(w, a->object, object_root(a->object)));
+    world_each_kind(kind, p->snapshot)
+        world_each(a, p->snapshot, kind, NULL)
+            simulation_put(w, simulation_copy(w, a->object, object_root(a->object)));
     struct simulation *fork = simulation_new(w, &options);
     if (fork) simulation_settle(fork);
     return fork;

@@ -94,7 +94,7 @@ struct plan_source *plan_source_of_reader(struct past_reader *reader, struct are
     reader_put_built_in_types(reader, memory, &types);
     mem_auto struct object **crds = reader_list(reader, kind_crd, "", &count);
     for (struct object **o = crds; o < crds + count; object_unref(*o++))
-        value_each(it, object_root(*o), "spec.versions") {
+        mp_path_each(it, object_root(*o), "spec.versions") {
             struct api_type t = plan_type_of_crd(memory, object_field(*o, "spec"), it.value);
             if (mp_bool(mp_get(it.value, "served"), false)) buf_append(&types, &t, sizeof t);
         }

@@ -30,8 +30,7 @@ struct plan_step *steps_find_effective(struct planner *p, struct object_key k)
 
 bool steps_change(struct planner *p, const char *resources, istr ns)
 {
-    plan_each_step(s, p)
-    {
+    plan_each_step(s, p) {
         if (!s->has_effect || s->verb >= PLAN_DRAIN || s->key.kind->custom) continue;
         bool applies = !ns || (s->key.kind == kind_namespace ? str_is(s->key.name, ns)
                                                              : !s->key.ns || s->key.ns == ns);
@@ -59,7 +58,7 @@ static void steps_find_type(struct planner *p, struct plan_step *s)
         if (!mp_is(mp_get(crd, "kind"), kind_crd->kind) ||
             !mp_same(mp_path(crd, "spec.names.kind"), mp_get(s->manifest, "kind")))
             continue;
-        value_each(it, crd, "spec.versions") {
+        mp_path_each(it, crd, "spec.versions") {
             struct api_type t = plan_type_of_crd(p->memory, mp_get(crd, "spec"), it.value);
             if (mp_is(mp_get(s->manifest, "apiVersion"), t.api_version)) s->type = t;
         }
@@ -163,12 +162,11 @@ static bool steps_prune(struct planner *p, const struct object *o)
 static int steps_expand_zone(struct planner *p, const struct plan_step *zone)
 {
     struct plan_step **first = p->steps_end;
-    world_each(
-        a, p->snapshot, kind_node,
-        NULL) if (str_eq(mp_str(mp_get(object_labels(a->object), "topology.kubernetes.io/zone")),
-                         zone->key.name))
-        steps_add(p, (struct plan_step){PLAN_LOSE_NODE, zone->write, zone->type,
-                                        .key = object_key_of(a->object)});
+    world_each(a, p->snapshot, kind_node, NULL)
+        if (str_eq(mp_str(mp_get(object_labels(a->object), "topology.kubernetes.io/zone")),
+                   zone->key.name))
+            steps_add(p, (struct plan_step){PLAN_LOSE_NODE, zone->write, zone->type,
+                                            .key = object_key_of(a->object)});
     return *first ? 0
                   : error_set(p->err, E_NOTFOUND,
                               "no node has the label topology.kubernetes.io/zone=%.*s",
@@ -178,8 +176,7 @@ static int steps_expand_zone(struct planner *p, const struct plan_step *zone)
 int steps_expand(struct planner *p)
 {
     bool is_installed = false;
-    plan_each_step(s, p)
-    {
+    plan_each_step(s, p) {
         const struct object *o = world_find(p->snapshot, s->key);
         is_installed |= p->request->release && steps_release_owns(p, object_root(o));
         if (s->verb >= PLAN_DRAIN && !(snapshot_knows(p, (struct object_key){.kind = kind_node}) &&
@@ -195,14 +192,12 @@ int steps_expand(struct planner *p)
     }
     /* Namespaces come last, because their steps add to the focus, which limits the pruning. */
     for (int are_namespaces = 0; are_namespaces < 2; are_namespaces++)
-        world_each_kind(kind, p->snapshot)
-        {
+        world_each_kind(kind, p->snapshot) {
             const struct api_type *t = plan_type(p, kind->key);
             if (!t || (kind == kind_namespace) != are_namespaces ||
                 !(p->request->release || steps_may_prune(p, t)))
                 continue;
-            world_each(a, p->snapshot, kind, NULL)
-            {
+            world_each(a, p->snapshot, kind, NULL) {
                 if (!steps_prune(p, a->object)) continue;
                 steps_add(p, (struct plan_step){PLAN_DELETE, .type = *t,
                                                 .key = object_key_of(a->object)});

@@ -36,7 +36,7 @@ void unchecked_note_webhooks(void *planner, struct review *r, const struct objec
                                          .namespaced = r->ns};
     struct mp object =
         r->document ? doc_root(r->document) : object_root(r->next ? r->next : r->old);
-    value_each(it, object_root(configuration), "webhooks") {
+    mp_path_each(it, object_root(configuration), "webhooks") {
         if (!p->is_changing || !rules_match_kind(mp_get(it.value, "rules"), &request, r->kind) ||
             !unchecked_selects(mp_get(it.value, "namespaceSelector"), object_root(r->space)) ||
             !unchecked_selects(mp_get(it.value, "objectSelector"), object))
@@ -59,7 +59,7 @@ void unchecked_note_webhooks(void *planner, struct review *r, const struct objec
 /* Returns whether the name is in a field, or next to an argument, that speaks of a Secret or of a target. */
 static bool unchecked_names_output(struct mp value, struct str name, bool is_output)
 {
-    for (struct mp_iter it = mp_items(value); mp_iter_next(&it);) {
+    mp_each(it, value) {
         if (text_has(it.key, "env|olume|elector|abels|PullSecrets")) continue;
         bool is_about_output =
             text_has(text_has(it.key, "args|command") ? it.value.raw : it.key, "ecret|target");
@@ -70,8 +70,7 @@ static bool unchecked_names_output(struct mp value, struct str name, bool is_out
 
 bool unchecked_may_supply(struct planner *p, istr ns, struct str name)
 {
-    plan_each_step(s, p)
-    {
+    plan_each_step(s, p) {
         if (!s->has_effect || s->key.ns != ns ||
             !(s->key.kind->custom || s->key.kind == kind_job) || s->verb >= PLAN_DELETE)
             continue;
@@ -93,7 +92,7 @@ static void unchecked_note_operators(struct planner *p, const struct plan_step *
                                           release_kustomization_owner(body),
                                           release_helm_release_owner(body)};
     struct str manager = {0};
-    value_each(it, body, "metadata.managedFields")
+    mp_path_each(it, body, "metadata.managedFields")
         if (mp_is(mp_get(it.value, "subresource"), "status"))
             manager = value_str(it.value, "manager");
     if (s->key.kind->custom || s->key.kind == kind_ingress)
@@ -105,7 +104,7 @@ static void unchecked_note_operators(struct planner *p, const struct plan_step *
     for (size_t i = !release_has_argo_mark(body); i < COUNT_OF(tools); i++)
         if (tools[i].name.n)
             plan_note(p, "operators", "%s (%.*s)", i ? "Flux" : "Argo CD", STR_ARGS(tools[i].name));
-    value_each(it, body, "metadata.finalizers")
+    mp_path_each(it, body, "metadata.finalizers")
         if (s->verb == PLAN_DELETE && !str_starts(mp_str(it.value), "kubernetes.io/"))
             plan_note(p, "operators", "that of the finalizer %.*s", STR_ARGS(mp_str(it.value)));
 }
@@ -116,8 +115,7 @@ void unchecked_note_programs(struct planner *p)
     istr scheduler;
     for (size_t i = 0; (scheduler = map_next(&p->changed->other_schedulers, &i));)
         plan_note(p, "limits", "whether the pods of the scheduler %s fit", scheduler);
-    plan_each_step(s, p)
-    {
+    plan_each_step(s, p) {
         if (!s->has_effect) continue;
         unchecked_note_operators(p, s, world_find(p->snapshot, s->key));
         for (const struct changed_field *f = s->fields; f && kind_has_pods(s->key.kind);
@@ -126,27 +124,27 @@ void unchecked_note_programs(struct planner *p)
                 plan_note(p, "images", "%.*s", STR_ARGS(f->after.s));
             else if (f->after.type && text_has(str_of(f->path), NODE_FIELDS))
                 plan_note(p, "nodes", "%s of %s", f->path, plan_title(p, s->key));
-        value_each(it, s->manifest, "webhooks")
+        mp_path_each(it, s->manifest, "webhooks")
             plan_note(p, "webhooks", "%.*s (%.*s)", STR_ARGS(value_str(it.value, "name")),
                       STR_ARGS(s->key.name));
     }
-    world_each_kind(kind, w) if (strstr(kind->resource, "podautoscalers"))
-        world_each(a, w, kind, NULL)
-    {
-        struct mp target =
-            object_field(a->object, kind->custom ? "spec.targetRef" : "spec.scaleTargetRef");
-        const struct api_type *t = plan_type_named(p, target);
-        if (steps_find_effective(p, object_key_of(a->object)) ||
-            (t && steps_find_effective(p, (struct object_key){kind_borrow(str_of(t->key)), a->ns,
-                                                              value_str(target, "name")})))
-            plan_note(p, "autoscalers", "%s", plan_title(p, object_key_of(a->object)));
-    }
-    world_each(a, w, kind_deployment,
-               NULL) if (text_has(actor_name(a), "cluster-autoscaler|karpenter"))
-        plan_note(p, "autoscalers", "%s, which may add nodes",
-                  plan_title(p, object_key_of(a->object)));
-    world_each(a, w, kind_pvc, NULL)
-    {
+    world_each_kind(kind, w)
+        if (strstr(kind->resource, "podautoscalers"))
+            world_each(a, w, kind, NULL) {
+                struct mp target = object_field(a->object, kind->custom ? "spec.targetRef"
+                                                                        : "spec.scaleTargetRef");
+                const struct api_type *t = plan_type_named(p, target);
+                if (steps_find_effective(p, object_key_of(a->object)) ||
+                    (t &&
+                     steps_find_effective(p, (struct object_key){kind_borrow(str_of(t->key)), a->ns,
+                                                                 value_str(target, "name")})))
+                    plan_note(p, "autoscalers", "%s", plan_title(p, object_key_of(a->object)));
+            }
+    world_each(a, w, kind_deployment, NULL)
+        if (text_has(actor_name(a), "cluster-autoscaler|karpenter"))
+            plan_note(p, "autoscalers", "%s, which may add nodes",
+                      plan_title(p, object_key_of(a->object)));
+    world_each(a, w, kind_pvc, NULL) {
         const struct object *class =
             world_get(w, kind_storageclass, NULL, storage_class_name(object_root(a->object)));
         if (class && !world_find(p->unchanged->world, object_key_of(a->object)))

@@ -81,10 +81,9 @@ const struct census *workloads_count(struct planner *p, struct simulation *fork)
     struct census *c = arena_new_of(p->memory, struct census);
     struct uid uid;
     arena_on_free(p->memory, c, census_free);
-    world_each(a, w, kind_pod, NULL) if (pod_is_active(a->object))
-        census_add_pod(p, c, w, a->object);
-    world_each(a, w, kind_event, NULL)
-    {
+    world_each(a, w, kind_pod, NULL)
+        if (pod_is_active(a->object)) census_add_pod(p, c, w, a->object);
+    world_each(a, w, kind_event, NULL) {
         struct mp event = object_root(a->object);
         const struct actor *about = owner_reference_uid(mp_get(event, "involvedObject"), &uid)
                                         ? world_by_uid(w, &uid)
@@ -93,9 +92,12 @@ const struct census *workloads_count(struct planner *p, struct simulation *fork)
             text_has(value_str(event, "reason"), "FailedCreate|CreateError"))
             census_add_refusal(p, c, w, about->object, message_of(event));
     }
-    world_each_kind(kind, w) if (kind_is_workload(kind)) world_each(a, w, kind, NULL)
-        census_add_refusal(p, c, w, a->object,
-                           message_of(status_condition(a->object->status, "ReplicaFailure")));
+    world_each_kind(kind, w)
+        if (kind_is_workload(kind))
+            world_each(a, w, kind, NULL)
+                census_add_refusal(
+                    p, c, w, a->object,
+                    message_of(status_condition(a->object->status, "ReplicaFailure")));
     return c;
 }
 

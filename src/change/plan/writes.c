@@ -132,7 +132,7 @@ static int writing_upgrade(struct writing *w)
     const struct plan_request *r = w->planner->request;
     buf_auto struct buf owned = BUF_INIT;
     struct mp helm = {0};
-    value_each(it, w->live, "metadata.managedFields")
+    mp_path_each(it, w->live, "metadata.managedFields")
         if (mp_is(mp_get(it.value, "manager"), "helm") ||
             (!helm.type && text_has(it.value.raw, "f:meta.helm.sh/release-name")))
             helm = it.value;
@@ -193,7 +193,7 @@ static void writing_report_refusal(struct writing *w, int status)
     if (str_is(field, "patch")) field.n = 0;
     while (text_after(message, "}\": ").n) message = text_after(message, "}\": ");
     for (int is_text = 0; is_text < 2 && w->step->key.kind == kind_secret; is_text++)
-        value_each(it, w->manifest, is_text ? "stringData" : "data")
+        mp_path_each(it, w->manifest, is_text ? "stringData" : "data")
             if (it.value.s.n > 3 && text_names(message, mp_str(it.value)))
                 message = STR("the reason is hidden, because it quotes a value");
     if (str_starts(field, ".")) field = (struct str){field.p + 1, field.n - 1};

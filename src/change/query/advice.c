@@ -36,7 +36,7 @@ static int advice_ask(struct advice *a, struct mp undo, struct buf *plan, struct
     buf_auto struct buf revisions = BUF_INIT;
     if (a->planned.count >= ADVICE_PLANS_MAX || clock_now_ms() >= a->end_ms || advice_is_overdue(a))
         return error_set(err, E_TIMEOUT, "add --dry-run to see what it would do");
-    value_each(it, undo, "revisions")
+    mp_path_each(it, undo, "revisions")
         buf_printf(&revisions, "%s%lld", revisions.len ? "," : "", (long long)mp_i64(it.value, 0));
     struct past_question q = {.params = {.ns = a->q->params.ns, .revisions = revisions.data},
                               .reader = a->q->reader,
@@ -58,7 +58,7 @@ static int advice_ask(struct advice *a, struct mp undo, struct buf *plan, struct
 static bool advice_needs_all_pods(const struct undo_steps *steps)
 {
     bool has_ready = false;
-    value_each(it, steps->plan, "staleObjects") {
+    mp_path_each(it, steps->plan, "staleObjects") {
         const struct undo_step *step = undo_steps_named(steps, mp_get(it.value, "cause"));
         if (!step || mp_get(it.value, "obstacle").type) continue;
         /* The running Jobs of a CronJob keep the undone template, and go on using what the others lack. */
@@ -113,7 +113,7 @@ static struct mp advice_plan(struct advice *a, struct mp undo)
 static void advice_rewrite(struct advice *a, struct mp value, struct buf *out)
 {
     record_list_auto struct record_list parts = {0};
-    for (struct mp_iter it = mp_items(value); mp_iter_next(&it);) {
+    mp_each(it, value) {
         buf_auto struct buf part = BUF_INIT;
         if (it.map && str_is(it.key, "undo"))
             mp_put(&part, advice_plan(a, it.value));
@@ -138,7 +138,7 @@ int undo_plan_advice(struct past_question *q, struct past_log *log)
     if (rc) return rc;
     log->end_ms = a.end_ms;
     /* The budget goes to the headlines first. */
-    value_each(it, mp_read_buf(&diagnosis), "items") {
+    mp_path_each(it, mp_read_buf(&diagnosis), "items") {
         struct mp first = mp_get(it.value, "undo");
         if (!first.type) first = mp_get(mp_at(mp_get(it.value, "possible"), 0), "undo");
         if (first.type) advice_plan(&a, first);

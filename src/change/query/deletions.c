@@ -41,8 +41,7 @@ static void index_dependents(struct cascade *c, const char *ns)
             mem_auto char *home = mem_printf("/%s", str_not_null(o->id->ns));
             link_dependent(c, str_of(home), o);
             if (kind->custom) link_dependent(c, str_of(kind->key), o);
-            for (struct mp_iter it = mp_items(doc_path(o->body, "metadata.ownerReferences"));
-                 mp_iter_next(&it);)
+            mp_each(it, doc_path(o->body, "metadata.ownerReferences"))
                 link_dependent(c, mp_str(mp_get(it.value, "uid")), o);
         }
     }
@@ -51,8 +50,7 @@ static void index_dependents(struct cascade *c, const char *ns)
 /* The garbage collector keeps an object as long as one of its owners exists. */
 static bool keeps_an_owner(const struct cascade *c, const struct object *o)
 {
-    for (struct mp_iter it = mp_items(doc_path(o->body, "metadata.ownerReferences"));
-         mp_iter_next(&it);) {
+    mp_each(it, doc_path(o->body, "metadata.ownerReferences")) {
         struct uid uid;
         if (uid_parse(mp_str(mp_get(it.value, "uid")), &uid) &&
             !map_get(&c->doomed, &uid, sizeof uid))

@@ -86,7 +86,7 @@ static bool add_conflicts(struct current_objects *c, struct undo_steps *steps,
                           ? guard_run(&g, "they depend on Secrets whose values are hidden")
                           : query_guard_run(&g, c->q, c->log, undo_steps_earlier_revision(steps));
     undo_steps_keep_releases_whole(steps);
-    for (struct mp_iter it = mp_items(mp_get(steps->plan, "items")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(steps->plan, "items")) {
         const char *conflict = undo_steps_named(steps, it.value)->conflict;
         record_list_add(
             items, RECORD(OMIT_EMPTY(FIELD_TEXT("conflict", conflict)), FIELD_OTHERS(it.value)));

@@ -51,7 +51,7 @@ static void check_inherited(void *candidate, const struct named_reference *r)
 
 static struct mp container_defaults(struct mp range, const char *field)
 {
-    stale_each(it, range, "spec.limits")
+    mp_path_each(it, range, "spec.limits")
         if (mp_is(mp_get(it.value, "type"), "Container")) return mp_get(it.value, field);
     return (struct mp){0};
 }
@@ -65,7 +65,7 @@ static bool has_undone_default(const struct undo_step *step, struct mp own, stru
     const struct mp now = container_defaults(step->now, field),
                     wanted = container_defaults(step->wanted, field);
     for (int side = 0; side < 2; side++)
-        for (struct mp_iter it = mp_items(side ? wanted : now); mp_iter_next(&it);) {
+        mp_each(it, side ? wanted : now) {
             struct mp good = mp_get_str(wanted, it.key);
             /* A container's own limit is also the default of its request. */
             bool is_own = mp_get_str(mp_get(own, part), it.key).type != MP_END ||
@@ -84,10 +84,10 @@ static void check_limit_range(struct candidate *c, const struct undo_step *step,
         mp_get(mp_path(c->object, "metadata.annotations"), "kubernetes.io/limit-ranger").type !=
         MP_END;
     if (!str_is(c->ns, step->ns) || (!got_defaults && c->template.type == MP_END)) return;
-    stale_each(container, c->object, containers) {
+    mp_path_each(container, c->object, containers) {
         struct mp got = mp_get(container.value, "resources"),
                   own = c->template.type == MP_END ? c->template : got;
-        stale_each(it, c->template, containers)
+        mp_path_each(it, c->template, containers)
             if (values_same(mp_get(it.value, "name"), mp_get(container.value, "name")))
                 own = mp_get(it.value, "resources");
         if (has_undone_default(step, own, got, true) || has_undone_default(step, own, got, false))
@@ -122,8 +122,7 @@ static bool is_usual_difference(const struct difference *d)
     if (d->after.type == MP_ARRAY &&
         (d->before.type == MP_END || str_is(d->path, "spec.tolerations"))) {
         size_t others = 0;
-        for (struct mp_iter it = mp_items(d->after); mp_iter_next(&it);)
-            others += !is_usual_element(it.value);
+        mp_each(it, d->after) others += !is_usual_element(it.value);
         return others <= d->before.count;
     }
     mem_auto char *path = mem_strndup(d->path.p, d->path.n);
@@ -139,7 +138,7 @@ static bool policy_quotes(struct mp policy, struct mp value)
         mem_auto char *literal = mem_printf("%c%.*s%c", *quote, STR_ARGS(value.s), *quote);
         if (value_contains(policy, str_of(literal))) return true;
     }
-    for (struct mp_iter it = mp_items(value); mp_iter_next(&it);)
+    mp_each(it, value)
         if (!is_usual_element(it.value) && policy_quotes(policy, it.value)) return true;
     return false;
 }
@@ -230,8 +229,7 @@ static bool treatment_selects(struct treatment *t, struct mp match, const char *
 {
     const struct candidate *c = t->candidate;
     bool has_pods = !rules;
-    for (struct mp_iter it = mp_items(rules ? mp_get(match, rules) : (struct mp){0});
-         mp_iter_next(&it);) {
+    mp_each(it, rules ? mp_get(match, rules) : (struct mp){0}) {
         struct mp resources = mp_get(it.value, "resources");
         has_pods |= value_mentions(resources, STR("pods")) || value_mentions(resources, STR("*")) ||
                     value_mentions(resources, STR("*/*"));
@@ -263,7 +261,7 @@ static void treat_by_binding(struct treatment *t, struct mp binding)
                         FIELD_COPY("data", params)));
     struct mp home = mp_get(treatment_read(t, kind_namespace, c->ns, c->ns), "metadata");
     for (int i = 0; i < 2 && value_contains(policy, STR("namespaceObject")); i++)
-        stale_each(it, home, i ? "annotations" : "labels")
+        mp_path_each(it, home, i ? "annotations" : "labels")
             if (value_contains(policy, it.key)) mp_put(&t->inputs, it.value);
 }
 
@@ -273,7 +271,7 @@ static struct treatment treatment_of(struct candidate *c, const struct stale_mut
     struct treatment t = {.candidate = c, .is_undone = is_undone};
     struct mp mutator = treatment_read(&t, m->kind, c->ns, m->name);
     if (mp_get(mutator, "spec").type == MP_MAP) treat_by_binding(&t, mp_get(mutator, "spec"));
-    stale_each(it, mutator, "webhooks")
+    mp_path_each(it, mutator, "webhooks")
         if (treatment_selects(&t, it.value, "rules"))
             record_write(&t.inputs, RECORD(FIELD_COPY("clientConfig", it.value),
                                            FIELD_COPY("matchConditions", it.value)));
@@ -337,7 +335,7 @@ static void add_mutator(void *ctx, struct mp object)
                                 l->search->mutators};
     l->search->mutators = m;
     if (param.n) map_put(&l->params, arena_text(memory, param), param.n, m);
-    stale_each(it, object, "webhooks") {
+    mp_path_each(it, object, "webhooks") {
         struct str ns = stale_text(it.value, "clientConfig.service.namespace");
         if (ns.n) map_put(&l->homes, arena_text(memory, ns), ns.n, m);
     }

@@ -27,7 +27,7 @@ static bool changes_what_is_read(const struct undo_step *step, const struct name
 {
     if (r->use != REFERENCE_FILES) return changes_key(step, stale_text(r->source, "key"));
     struct str part = stale_text(mount, "subPath");
-    stale_each(it, r->source, "items") {
+    mp_path_each(it, r->source, "items") {
         struct str file = stale_text(it.value, "path");
         if (file.n > part.n && file.p[part.n] == '/') file.n = part.n;
         if ((!part.n || str_eq(file, part)) && changes_key(step, stale_text(it.value, "key")))
@@ -88,15 +88,15 @@ static void note_read(void *search, const struct named_reference *r)
 static void check_containers(struct candidate *c, const char *containers, const char *statuses)
 {
     struct mp pod = references_pod_template(c->kind->key, c->object);
-    stale_each(container, pod, containers) {
+    mp_path_each(container, pod, containers) {
         struct read_search s = {.candidate = c};
-        stale_each(it, pod, statuses)
+        mp_path_each(it, pod, statuses)
             if (values_same(mp_get(it.value, "name"), mp_get(container.value, "name")))
                 s.status = it.value;
         references_in_container(container.value, note_read, &s);
-        stale_each(mount, container.value, "volumeMounts") {
+        mp_path_each(mount, container.value, "volumeMounts") {
             s.mount = mount.value;
-            stale_each(it, pod, "spec.volumes")
+            mp_path_each(it, pod, "spec.volumes")
                 if (mp_same(mp_get(it.value, "name"), mp_get(s.mount, "name")))
                     references_in_volume(it.value, note_read, &s);
         }

@@ -5,7 +5,7 @@
 
 bool listed_pod_is_ready(struct mp pod)
 {
-    stale_each(it, pod, "status.conditions")
+    mp_path_each(it, pod, "status.conditions")
         if (mp_is(mp_get(it.value, "type"), "Ready"))
             return mp_is(mp_get(it.value, "status"), "True");
     return false;
@@ -145,7 +145,7 @@ bool value_contains(struct mp value, struct str text)
 {
     if (value.type == MP_STR)
         return text.n && value.s.n && memmem(value.s.p, value.s.n, text.p, text.n);
-    for (struct mp_iter it = mp_items(value); mp_iter_next(&it);)
+    mp_each(it, value)
         if (value_contains(it.value, text)) return true;
     return false;
 }
@@ -162,7 +162,7 @@ static bool shares_new_text(struct mp before, struct mp after, struct mp in)
     if (after.type == MP_STR)
         return after.s.n >= TELLING_BYTES && !mp_is(after, "true") && !mp_is(after, "false") &&
                !value_mentions(before, after.s) && value_contains(in, after.s);
-    for (struct mp_iter it = mp_items(after); mp_iter_next(&it);)
+    mp_each(it, after)
         if (shares_new_text(before, it.value, in)) return true;
     return false;
 }

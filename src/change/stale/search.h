@@ -61,8 +61,6 @@ static inline struct str stale_text(struct mp value, const char *path)
 {
     return mp_str(mp_path(value, path));
 }
-#define stale_each(it, value, path)                                                                \
-    for (struct mp_iter it = mp_items(mp_path((value), (path))); mp_iter_next(&it);)
 
 /* --- search.c --- */
 

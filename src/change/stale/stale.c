@@ -81,7 +81,7 @@ static bool symptom_covers(struct mp symptom, const struct candidate *c)
         is_own |=
             symptom_names(symptom, c->owners[i].kind, stale_text(c->owners[i].reference, "name"));
     if (!is_own || c->kind != kind_pod) return is_own;
-    stale_each(it, symptom, "pods")
+    mp_path_each(it, symptom, "pods")
         if (str_eq(stale_text(it.value, "name"), c->name)) return true;
     return mp_i64(mp_get(symptom, "podCount"), 0) > mp_get(symptom, "pods").count;
 }
@@ -89,7 +89,7 @@ static bool symptom_covers(struct mp symptom, const struct candidate *c)
 static bool has_restarted(struct mp pod)
 {
     for (int i = 0; i < 2; i++)
-        stale_each(it, pod, i ? "status.initContainerStatuses" : "status.containerStatuses")
+        mp_path_each(it, pod, i ? "status.initContainerStatuses" : "status.containerStatuses")
             if (mp_i64(mp_get(it.value, "restartCount"), 0)) return true;
     return false;
 }
@@ -97,7 +97,7 @@ static bool has_restarted(struct mp pod)
 /* A pod from before the change needs no replacement, but that spares one that crashes minutes of back-off. */
 static void check_causes(struct candidate *c, struct mp symptom, bool likely)
 {
-    stale_each(it, symptom, likely ? "likely" : "possible") {
+    mp_path_each(it, symptom, likely ? "likely" : "possible") {
         int64_t revision = mp_i64(mp_get(it.value, "revision"), 0);
         const struct undo_step *step = map_get(&c->search->by_revision, &revision, sizeof revision);
         if (!step || (c->cause && (c->cause != step || !c->optional))) continue;
@@ -132,7 +132,7 @@ static void check_diagnosis(struct candidate *c)
     s->incomplete |= !response->len || mp_bool(mp_get(diagnosis, "incomplete"), false) ||
                      mp_i64(mp_get(diagnosis, "more"), 0);
     for (int likely = 1; likely >= 0; likely--)
-        stale_each(it, diagnosis, "items")
+        mp_path_each(it, diagnosis, "items")
             if (symptom_covers(it.value, c)) check_causes(c, it.value, likely);
 }
 
@@ -273,7 +273,7 @@ static void examine_job(void *search, struct mp job)
 
 static struct mp claim_template_in(struct mp set, struct str name)
 {
-    stale_each(it, set, "spec.volumeClaimTemplates")
+    mp_path_each(it, set, "spec.volumeClaimTemplates")
         if (str_eq(stale_text(it.value, "metadata.name"), name)) return mp_get(it.value, "spec");
     return (struct mp){0};
 }
@@ -370,7 +370,7 @@ static uint64_t index_steps(struct stale_search *s)
         if (step->action == UNDO_NONE) continue;
         if (step_first_revision(step) < first) first = step_first_revision(step);
         if (uid.n) map_put(&s->by_uid, uid.p, uid.n, step);
-        stale_each(it, step->planned, "revisions") {
+        mp_path_each(it, step->planned, "revisions") {
             int64_t *revision = arena_new_of(s->memory, int64_t);
             *revision = mp_i64(it.value, 0);
             map_put(&s->by_revision, revision, sizeof *revision, step);

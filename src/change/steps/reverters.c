@@ -103,7 +103,7 @@ static bool by_flux(struct inspection *i)
 /* Returns the first author of the step's changes whose text at `path` has this prefix, or MP_END. */
 static struct mp find_author(const struct inspection *i, const char *path, const char *prefix)
 {
-    for (struct mp_iter it = mp_items(mp_get(i->step->planned, "authors")); mp_iter_next(&it);)
+    mp_each(it, mp_get(i->step->planned, "authors"))
         if (str_starts(mp_str(mp_path(it.value, path)), prefix)) return it.value;
     return (struct mp){0};
 }
@@ -149,8 +149,7 @@ static bool by_autoscaler(struct inspection *i)
     if (step->action != UNDO_CHANGE || !mp_i64(replicas, 0) ||
         values_same(mp_path(step->now, "spec.replicas"), replicas))
         return false;
-    for (struct mp_iter it = mp_items(list_once(i, &autoscalers, step->ns, STR("")));
-         mp_iter_next(&it);) {
+    mp_each(it, list_once(i, &autoscalers, step->ns, STR(""))) {
         struct mp target = mp_path(it.value, "spec.scaleTargetRef");
         if (!mp_is(mp_get(target, "kind"), step->type->kind) ||
             !mp_is(mp_get(target, "name"), step->name))

@@ -207,7 +207,7 @@ bool undo_stay_is_conflict(struct mp stay)
 size_t undo_step_conflicts(const struct undo_step *step, bool only_overlaps)
 {
     size_t n = 0;
-    for (struct mp_iter it = mp_items(mp_get(step->planned, "stays")); mp_iter_next(&it);)
+    mp_each(it, mp_get(step->planned, "stays"))
         n += undo_stay_is_conflict(it.value) &&
              (!only_overlaps || mp_get(it.value, "overlaps").type != MP_END ||
               mp_get(it.value, "tiedTo").type != MP_END);
@@ -279,7 +279,7 @@ struct undo_step *undo_steps_named(const struct undo_steps *s, struct mp item)
 
 static void attach_deletions(struct undo_steps *s, const char *list)
 {
-    for (struct mp_iter it = mp_items(mp_get(s->plan, list)); mp_iter_next(&it);) {
+    mp_each(it, mp_get(s->plan, list)) {
         struct undo_step *step = undo_steps_named(s, it.value);
         if (step) step->deletion = it.value;
     }
@@ -341,14 +341,14 @@ void undo_put_merge_patch(struct mp from, struct mp to, struct buf *out)
         record_write(out, FIELD_VALUE(NULL, to));
         return;
     }
-    for (struct mp_iter it = mp_items(from); mp_iter_next(&it);) {
+    mp_each(it, from) {
         buf_auto struct buf patch = BUF_INIT;
         struct mp wanted = mp_get_str(to, it.key);
         if (values_same(it.value, wanted)) continue;
         undo_put_merge_patch(it.value, wanted, &patch);
         record_list_add_pair(&pairs, it.key, FIELD_VALUE(NULL, &patch));
     }
-    for (struct mp_iter it = mp_items(to); mp_iter_next(&it);)
+    mp_each(it, to)
         if (mp_get_str(from, it.key).type == MP_END)
             record_list_add_pair(&pairs, it.key, FIELD_VALUE(NULL, it.value));
     record_write(out, RECORD(FIELD_PAIRS(&pairs)));

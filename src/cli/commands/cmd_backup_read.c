@@ -70,8 +70,7 @@ static void list_print(struct mp list, bool as_json)
     } else {
         if (mp_get(list, "schedule").type == MP_STR) list_put_schedule(list, &text);
         grid_titles(&g, titles, COUNT_OF(titles));
-        for (struct mp_iter it = mp_items(mp_get(list, "backups")); mp_iter_next(&it);)
-            list_put_backup(&g, zone, it.value);
+        mp_each(it, mp_get(list, "backups")) list_put_backup(&g, zone, it.value);
         grid_write(&g, false, &text);
     }
     fwrite(text.data, 1, text.len, stdout);

@@ -54,7 +54,7 @@ static int print_set_members(struct invocation *c, struct clusterset_args *a, st
     if (rc) return rc;
     record_write(&packed, RECORD(FIELD_LIST("items", &members)));
     grid_titles(&grid, titles, COUNT_OF(titles));
-    for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&packed), "items")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(mp_read_buf(&packed), "items")) {
         for (size_t i = 0; i < COUNT_OF(fields); i++)
             grid_cell(&grid, GRID_PLAIN, mp_str(mp_get(it.value, fields[i])));
         grid_end_row(&grid);

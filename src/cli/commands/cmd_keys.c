@@ -22,11 +22,11 @@ const char about_keys[] =
 static void keys_print(struct mp list)
 {
     printf("%-8s %-9s %-10s %s\n", "MASTER", "KIND", "IN USE", "ALSO ACCEPTED");
-    for (struct mp_iter it = mp_items(mp_get(list, "masters")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(list, "masters")) {
         struct str name = mp_str(mp_get(it.value, "name"));
-        for (struct mp_iter kind = mp_items(mp_get(it.value, "keys")); mp_iter_next(&kind);) {
+        mp_each(kind, mp_get(it.value, "keys")) {
             printf("%-8.*s %-9.*s", STR_ARGS(name), STR_ARGS(kind.key));
-            for (struct mp_iter key = mp_items(kind.value); mp_iter_next(&key);)
+            mp_each(key, kind.value)
                 if (mp_str(key.value).n >= KEYS_SHOWN_DIGITS)
                     printf(" %-10.*s", KEYS_SHOWN_DIGITS, mp_str(key.value).p);
             puts(mp_bool(mp_get(it.value, "up"), false) ? "" : " (the master is down)");

@@ -75,7 +75,7 @@ int cmd_master_list(struct invocation *c, struct error *err)
     if (rc || cli_print_document(c, list)) return rc;
     struct str leader = mp_str(mp_get(list, "leader"));
     printf("%-6s %-24s %-6s %-6s %s\n", "NAME", "ADDRESS", "VOTES", "UP", "ROLE");
-    for (struct mp_iter it = mp_items(mp_get(list, "members")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(list, "members")) {
         struct str name = mp_str(mp_get(it.value, "name")),
                    address = mp_str(mp_get(it.value, "address"));
         bool votes = mp_bool(mp_get(it.value, "votes"), false);

@@ -37,7 +37,7 @@ static struct reported_loss *losses_find(const struct reported_losses *all, cons
 
 static void losses_read(struct reported_losses *all, struct mp problems, bool are_chosen)
 {
-    for (struct mp_iter it = mp_items(problems); mp_iter_next(&it);) {
+    mp_each(it, problems) {
         struct reported_loss loss = {.problem = mp_str(it.value), .is_chosen = are_chosen};
         for (struct str rest = loss.problem; loss_id_next(&rest, &loss.id);) {
             if (losses_find(all, loss.id.text)) continue;

@@ -101,12 +101,12 @@ static void blame_show(const struct past_cli *p, struct mp answer)
     mem_auto struct mp *changes = mem_zalloc((list.count + 1) * sizeof *changes);
     uint32_t count = 0;
     bool releases = false;
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+    mp_each(it, list) {
         changes[count++] = it.value;
         releases |= release_id_of(it.value) != 0;
     }
     GRID_TITLES(&g, "REVISION", "TIME", "WHO", "REQUEST", releases ? "RELEASE" : NULL, "MANIFEST");
-    for (struct mp_iter it = mp_items(mp_get(answer, "lines")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(answer, "lines")) {
         uint64_t n = (uint64_t)mp_i64(mp_get(it.value, "change"), count);
         struct mp change = changes[n < count ? n : count];
         put_author(p, &g, change, it.value);

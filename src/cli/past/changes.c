@@ -107,8 +107,7 @@ static void mention_consequences(struct mp items)
 {
     enum { MANY = 10 };
     unsigned caused = 0;
-    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);)
-        caused += mp_get(it.value, "cause").type != MP_END;
+    mp_each(it, items) caused += mp_get(it.value, "cause").type != MP_END;
     if (caused >= MANY)
         fprintf(
             stderr,

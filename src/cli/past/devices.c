@@ -44,7 +44,7 @@ static void devices_put_holds(const struct past_cli *p, struct mp items, struct 
     bool is_period = p->since || p->until;
     GRID_TITLES(&g, "NODE", "RESOURCE", "DEVICE", p->all ? "NAMESPACE" : NULL, "POD", "OWNER",
                 "SINCE", is_period ? "UNTIL" : NULL, "CLAIM");
-    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);) {
+    mp_each(it, items) {
         struct mp item = it.value;
         struct str device = mp_str(mp_get(item, "device"));
         devices_put_member(&g, GRID_PLAIN, item, "node");
@@ -73,7 +73,7 @@ static void devices_put_waiting(const struct past_cli *p, struct mp root, struct
     struct mp waiting = mp_get(root, "waiting");
     int64_t more = mp_i64(mp_get(root, "waitingCount"), 0) - waiting.count;
     GRID_TITLES(&g, p->all ? "NAMESPACE" : NULL, "WAITING POD", "CREATED", "REASON");
-    for (struct mp_iter it = mp_items(waiting); mp_iter_next(&it);) {
+    mp_each(it, waiting) {
         if (p->all) devices_put_member(&g, GRID_PLAIN, it.value, "namespace");
         devices_put_member(&g, GRID_YELLOW, it.value, "pod");
         devices_put_time(p, &g, mp_get(it.value, "created"), false);
@@ -121,8 +121,7 @@ static int devices_work(void *ctx, struct error *err)
         return error_set(err, E_INVALID, "the response of %s is not a list",
                          session_server(p->session));
     if (!past_cli_print_document(p, buf_str(&answer.packed))) devices_show(p, root);
-    for (struct mp_iter it = mp_items(mp_get(root, "notes")); mp_iter_next(&it);)
-        print_line(stderr, "%.*s", STR_ARGS(mp_str(it.value)));
+    mp_each(it, mp_get(root, "notes")) print_line(stderr, "%.*s", STR_ARGS(mp_str(it.value)));
     return 0;
 }
 

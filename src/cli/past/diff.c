@@ -39,7 +39,7 @@ static bool report_skipped(const struct comparison *c, struct record_list *out)
         buf_auto struct buf line = BUF_INIT;
         struct mp skipped = mp_get(mp_read_buf(&c->snapshots[k]), "skipped");
         uint32_t i = 0;
-        for (struct mp_iter it = mp_items(skipped); mp_iter_next(&it);) {
+        mp_each(it, skipped) {
             struct mp reason = mp_get(it.value, "reason");
             record_list_add(
                 out, RECORD(FIELD_TEXT("cluster", c->sites.items[k].name), FIELD_OTHERS(it.value)));
@@ -158,7 +158,7 @@ static struct mp actors_of(struct mp item)
 
 static void put_actors(struct mp item, bool wide, struct buf *names)
 {
-    for (struct mp_iter it = mp_items(actors_of(item)); mp_iter_next(&it);) {
+    mp_each(it, actors_of(item)) {
         struct str name = wide ? mp_str(it.value) : who_short(mp_str(it.value));
         if (names->len) buf_putc(names, ',');
         if (name.n)
@@ -193,7 +193,7 @@ static bool is_user(struct mp name)
 
 static bool was_touched_by_users(struct mp item)
 {
-    for (struct mp_iter it = mp_items(actors_of(item)); mp_iter_next(&it);)
+    mp_each(it, actors_of(item))
         if (is_user(it.value) || is_user(mp_get(it.value, "who")) ||
             is_user(mp_path(it.value, "caller.user")))
             return true;
@@ -215,7 +215,7 @@ static void put_item(const struct past_cli *p, struct grid *g, struct mp item)
     struct str change = what_happened(item);
     bool whole = str_is(change, "created") || str_is(change, "deleted");
     unsigned shown = 0;
-    for (struct mp_iter it = mp_items(mp_get(item, "fields")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(item, "fields")) {
         bool status = str_starts(mp_str(mp_get(it.value, "path")), "status");
         if (!p->wide && (whole || status)) continue;
         put_start(p, g, item, change);
@@ -233,7 +233,7 @@ static void diff_show(const struct past_cli *p, struct mp items, bool no_consequ
 {
     struct grid g = {0};
     GRID_TITLES(&g, p->all ? "NAMESPACE" : NULL, "OBJECT", "CHANGE", "WHO", "FIELD", "OLD", "NEW");
-    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);)
+    mp_each(it, items)
         if (!no_consequences || was_touched_by_users(it.value)) put_item(p, &g, it.value);
     output_show_grid(&g);
 }
@@ -248,7 +248,7 @@ static void diff_export(const struct past_cli *p, struct mp items, bool no_conse
 {
     record_list_auto struct record_list shown = {0};
     buf_auto struct buf document = BUF_INIT;
-    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);) {
+    mp_each(it, items) {
         buf_auto struct buf names = BUF_INIT;
         if (no_consequences && !was_touched_by_users(it.value)) continue;
         put_actors(it.value, true, &names);

@@ -47,11 +47,10 @@ static void drift_show(const struct drift_args *w, struct mp items)
 {
     struct grid g = {0};
     GRID_TITLES(&g, "OBJECT", "FIELD", "FILE", "LIVE", "WHO", "TIME");
-    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);) {
+    mp_each(it, items) {
         struct mp fields = mp_get(it.value, "fields");
         if (!fields.count) put_row(w, &g, it.value, (struct mp){0});
-        for (struct mp_iter f = mp_items(fields); mp_iter_next(&f);)
-            put_row(w, &g, it.value, f.value);
+        mp_each(f, fields) put_row(w, &g, it.value, f.value);
     }
     output_show_grid(&g);
 }

@@ -52,7 +52,7 @@ static void put_changes(struct outage_table *t, struct mp outage, const char *ke
                         const char *meaning)
 {
     enum grid_style style = strcmp(key, "likely") == 0 ? GRID_BOLD : GRID_DIM;
-    for (struct mp_iter it = mp_items(mp_get(outage, key)); mp_iter_next(&it);) {
+    mp_each(it, mp_get(outage, key)) {
         buf_auto struct buf text = BUF_INIT;
         struct str evidence = mp_str(mp_get(it.value, "evidence"));
         buf_puts(&text, "  ");
@@ -128,8 +128,7 @@ static void outages_show(void *ctx, struct mp list)
     struct outage_table t = {.cli = p, .of_all = !p->target.name};
     GRID_TITLES(&t.grid, p->clusters ? "CLUSTER" : NULL, t.of_all ? "SERVICE" : NULL, "FROM", "TO",
                 "SECONDS", "WHAT HAPPENED");
-    for (struct mp_iter it = mp_items(mp_get(list, "items")); mp_iter_next(&it);)
-        put_outage(&t, it.value);
+    mp_each(it, mp_get(list, "items")) put_outage(&t, it.value);
     output_show_grid(&t.grid);
 }
 

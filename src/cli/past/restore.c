@@ -250,8 +250,7 @@ static void skip_conflicts(struct restore_args *w, const char *prefix, struct re
             w->conflicts++;
         }
     }
-    for (struct mp_iter it = mp_items(warnings); mp_iter_next(&it);)
-        print_line(stderr, "Warning: %.*s", STR_ARGS(mp_str(it.value)));
+    mp_each(it, warnings) print_line(stderr, "Warning: %.*s", STR_ARGS(mp_str(it.value)));
 }
 
 static int run_plan(struct restore_args *w, struct restore_from *from, struct restore_plan *plan,

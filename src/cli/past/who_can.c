@@ -52,7 +52,7 @@ static void grants_put_table(const struct past_cli *p, struct mp items, bool of_
 {
     grid_auto struct grid g = {0};
     bool is_period = p->since || p->until;
-    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);) {
+    mp_each(it, items) {
         struct mp item = it.value;
         struct str name = mp_str(mp_path(item, "subject.name")),
                    ns = mp_str(mp_get(item, "namespace"));
@@ -115,8 +115,7 @@ static int who_can_work(void *ctx, struct error *err)
         grants_put_table(p, items, true, &text);
         if (text.len) output_show(buf_str(&text));
     }
-    for (struct mp_iter it = mp_items(mp_get(root, "notes")); mp_iter_next(&it);)
-        print_line(stderr, "%.*s", STR_ARGS(mp_str(it.value)));
+    mp_each(it, mp_get(root, "notes")) print_line(stderr, "%.*s", STR_ARGS(mp_str(it.value)));
     return 0;
 }
 

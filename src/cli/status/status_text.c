@@ -50,7 +50,7 @@ static unsigned put_unready_site_masters(struct mp status, const struct time_zon
 {
     unsigned count = 0;
     struct buf line = BUF_INIT;
-    for (struct mp_iter it = mp_items(mp_path(status, "sites.masters")); mp_iter_next(&it);) {
+    mp_each(it, mp_path(status, "sites.masters")) {
         if (sites_master_is_ready(it.value)) continue;
         advice_put_problem(&line, NULL, "master %.*s of site %.*s is not ready",
                            STR_ARGS(mp_str(mp_get(it.value, "apiAddress"))),
@@ -74,7 +74,7 @@ static unsigned put_problems(struct mp status, const struct time_zone *zone, str
         count++;
     }
     if (reports_health(status)) return count ? count : put_unready_site_masters(status, zone, out);
-    for (struct mp_iter it = mp_items(mp_get(status, "masters")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(status, "masters")) {
         if (is_up(it.value)) continue;
         advice_put_problem(&line, ADVICE(ADVICE_START_MASTER), "%.*s is down",
                            STR_ARGS(mp_str(mp_get(it.value, "name"))));
@@ -90,7 +90,7 @@ bool status_lacks_majority(struct mp status)
 {
     struct mp masters = mp_get(status, "masters");
     unsigned up = 0;
-    for (struct mp_iter it = mp_items(masters); mp_iter_next(&it);) up += is_up(it.value);
+    mp_each(it, masters) up += is_up(it.value);
     return masters.count && up <= masters.count / 2;
 }
 
@@ -205,8 +205,7 @@ static void put_masters(struct mp status, bool colours, struct buf *out)
                                          "HOST",   "ADDRESS",   "VERSION"};
     struct grid g = {0};
     grid_titles(&g, titles, COUNT_OF(titles));
-    for (struct mp_iter it = mp_items(mp_get(status, "masters")); mp_iter_next(&it);)
-        put_master(&g, status, it.value);
+    mp_each(it, mp_get(status, "masters")) put_master(&g, status, it.value);
     grid_write(&g, colours, out);
     grid_free(&g);
 }

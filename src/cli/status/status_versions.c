@@ -7,7 +7,7 @@
 /* Adds each master that would change its version with a restart. A standby master has only its address for a name. */
 static void add_masters(struct mp masters, bool only_standbys, struct record_list *pending)
 {
-    for (struct mp_iter it = mp_items(masters); mp_iter_next(&it);) {
+    mp_each(it, masters) {
         struct mp version = mp_get(it.value, "installed"), name = mp_get(it.value, "name");
         if (version.type != MP_STR || mp_same(version, mp_get(it.value, "build")) ||
             (only_standbys && !mp_is(mp_get(it.value, "role"), "follower")))
@@ -50,7 +50,7 @@ static void put_older_nodes(struct mp older, struct buf *out)
     if (!count) return;
     buf_printf(out, "%lld node%s an older version than this master: ", count,
                count == 1 ? " still runs" : "s still run");
-    for (struct mp_iter it = mp_items(mp_get(older, "first")); mp_iter_next(&it);)
+    mp_each(it, mp_get(older, "first"))
         buf_printf(out, "%s%.*s (%.*s)", named++ ? ", " : "",
                    STR_ARGS(mp_str(mp_get(it.value, "name"))),
                    STR_ARGS(mp_str(mp_get(it.value, "version"))));
@@ -84,7 +84,7 @@ void status_put_versions(struct mp status, struct buf *out)
     bool follows = mp_bool(mp_path(status, "sites.follows"), false);
     if (!follows) add_masters(mp_get(status, "masters"), false, &list);
     add_masters(mp_path(status, "sites.masters"), !follows, &list);
-    for (struct mp_iter it = mp_items(mp_path(status, "nodes.installed")); mp_iter_next(&it);)
+    mp_each(it, mp_path(status, "nodes.installed"))
         record_list_add(&list, FIELD_VALUE(NULL, it.value));
     const struct mp pending = record_list_end(&list);
     for (uint32_t i = 0; i < pending.count; i++) put_version(pending, i, out);

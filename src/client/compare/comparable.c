@@ -165,8 +165,7 @@ struct paths_left {
 static bool is_set_by_client(struct mp object, struct str key)
 {
     mem_auto char *owned = mem_printf("f:%.*s", STR_ARGS(key));
-    for (struct mp_iter it = mp_items(mp_path(object, "metadata.managedFields"));
-         mp_iter_next(&it);)
+    mp_each(it, mp_path(object, "metadata.managedFields"))
         if (!mp_is(mp_get(it.value, "manager"), "kube-controller-manager") &&
             memmem(it.value.raw.p, it.value.raw.n, owned, strlen(owned)))
             return true;
@@ -208,7 +207,7 @@ static bool put_stripped(struct mp object, struct mp value, const struct paths_l
     }
     size_t mark = mp_begin(out);
     uint32_t kept = 0;
-    for (struct mp_iter it = mp_items(value); mp_iter_next(&it);) {
+    mp_each(it, value) {
         struct paths_left below = {0};
         size_t start = out->len;
         if (!step_into(object, &it, paths, &below)) continue;

@@ -36,7 +36,7 @@ static bool any_at(const struct candidate *c, struct mp value, struct str path, 
     if (!path.n || !str_split(&path, '.', &head)) return test(c, value);
     if (!path.p) path.n = 0;
     if (!str_is(head, "*")) return any_at(c, mp_get_str(value, head), path, test);
-    for (struct mp_iter it = mp_items(value); mp_iter_next(&it);)
+    mp_each(it, value)
         if (any_at(c, it.value, path, test)) return true;
     return false;
 }

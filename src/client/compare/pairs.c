@@ -49,8 +49,7 @@ static struct object_pair *find_or_add(struct pair_list *l, int side, struct mp 
 void pair_list_add(struct pair_list *l, int side, struct mp items)
 {
     if (!l->memory) l->memory = arena_new();
-    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);)
-        find_or_add(l, side, it.value)->objects[side] = mp_get(it.value, "object");
+    mp_each(it, items) find_or_add(l, side, it.value)->objects[side] = mp_get(it.value, "object");
 }
 
 struct object_pair *pair_list_find(const struct pair_list *l, const char *resource, struct str name)
@@ -135,7 +134,7 @@ struct mp pair_find_change(const struct object_pair *p, const struct pair_row *r
                            struct mp changes)
 {
     if (p->objects[side].type == MP_END) return find_last_deletion(changes);
-    for (struct mp_iter it = mp_items(changes); mp_iter_next(&it);)
+    mp_each(it, changes)
         if (mp_is(mp_get(it.value, "change"), "Created") ||
             drift_change_touches(it.value, str_of(row->path)))
             return it.value;

@@ -74,7 +74,7 @@ static int read_sides(struct comparison *c, struct error *err)
 static bool is_skipped(const struct comparison *c, const struct object_pair *p)
 {
     for (int k = 0; k < SIDES; k++)
-        for (struct mp_iter it = mp_items(snapshot_member(c, k, "skipped")); mp_iter_next(&it);) {
+        mp_each(it, snapshot_member(c, k, "skipped")) {
             struct str text = mp_str(mp_get(it.value, "resource"));
             mem_auto char *pattern = mem_strndup(str_not_null(text.p), text.n);
             if (!fnmatch(pattern, p->resource, 0)) return true;

@@ -21,7 +21,7 @@ static bool overlap(struct str a, struct str b)
 
 bool drift_change_touches(struct mp change, struct str path)
 {
-    for (struct mp_iter it = mp_items(mp_get(change, "fields")); mp_iter_next(&it);)
+    mp_each(it, mp_get(change, "fields"))
         if (overlap(mp_str(mp_get(it.value, "path")), path)) return true;
     return false;
 }
@@ -29,7 +29,7 @@ bool drift_change_touches(struct mp change, struct str path)
 /* Returns the newest change of the field, or MP_END if there is none. */
 static struct mp find_change(struct mp changes, struct str path)
 {
-    for (struct mp_iter it = mp_items(changes); mp_iter_next(&it);)
+    mp_each(it, changes)
         if (drift_change_touches(it.value, path)) return it.value;
     return (struct mp){0};
 }
@@ -62,7 +62,7 @@ static void put_as_kept(struct mp file, struct buf *out)
         mp_put(out, file);
         return;
     }
-    for (struct mp_iter it = mp_items(plain); mp_iter_next(&it);) {
+    mp_each(it, plain) {
         buf_auto struct buf text = BUF_INIT;
         base64_encode(mp_str(it.value), &text);
         record_list_add_pair(&data, it.key, FIELD_TEXT(NULL, &text));

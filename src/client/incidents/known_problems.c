@@ -65,7 +65,7 @@ void known_problems_save(const struct known_problems *all, struct record_list *o
 
 void known_problems_load(struct known_problems *all, struct mp saved)
 {
-    for (struct mp_iter it = mp_items(saved); mp_iter_next(&it);)
+    mp_each(it, saved)
         known_problems_note(all, mp_str(mp_get(it.value, "problem")),
                             listed_time_ms(it.value, "listed"));
 }

@@ -79,7 +79,7 @@ static void listed_incident_add(struct listed_incident *l, struct mp item)
 
 void listed_incidents_read(struct mp answer, struct listed_incidents *all)
 {
-    for (struct mp_iter it = mp_items(mp_get(answer, "items")); mp_iter_next(&it);)
+    mp_each(it, mp_get(answer, "items"))
         if (it.value.type == MP_MAP && !mp_is(mp_get(it.value, "reason"), "unseen") &&
             !mp_is(mp_get(it.value, "pattern"), "intended"))
             listed_incident_add(listed_incident_of(all, it.value), it.value);
@@ -98,7 +98,7 @@ void listed_incidents_free(struct listed_incidents *all)
 
 struct mp listed_open_gap(struct mp answer)
 {
-    for (struct mp_iter it = mp_items(mp_path(answer, "notRecorded.gaps")); mp_iter_next(&it);)
+    mp_each(it, mp_path(answer, "notRecorded.gaps"))
         if (mp_get(it.value, "to").type == MP_END && !mp_get(it.value, "resources").count)
             return it.value;
     return (struct mp){0};

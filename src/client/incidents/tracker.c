@@ -179,7 +179,7 @@ struct incident_update {
 
 static void update_read_keys(struct incident_update *v, struct tracked_incident *k)
 {
-    for (struct mp_iter it = mp_items(mp_read_buf(&k->symptoms)); mp_iter_next(&it);) {
+    mp_each(it, mp_read_buf(&k->symptoms)) {
         struct str key = mp_str(it.value);
         if (!key.n) continue;
         map_put(&v->keys, key.p, key.n, k);
@@ -441,7 +441,7 @@ void tracker_save(const struct incident_tracker *t, struct record_list *out)
 
 void tracker_load(struct incident_tracker *t, struct mp incidents)
 {
-    for (struct mp_iter it = mp_items(incidents); mp_iter_next(&it);) {
+    mp_each(it, incidents) {
         mem_auto char *id = object_text(it.value, "incident");
         struct tracked_incident *k = tracker_add(t, id, mp_get(it.value, "first"));
         record_write(&k->symptoms, FIELD_VALUE(NULL, mp_get(it.value, "symptoms")));

@@ -75,7 +75,7 @@ static struct str older_message_without_output(struct str message)
 /* Removes termination messages. Like a log, they are whatever a container wrote, which may include its password. */
 static struct mp without_container_output(struct mp symptoms, struct record_list *out)
 {
-    for (struct mp_iter it = mp_items(symptoms); mp_iter_next(&it);) {
+    mp_each(it, symptoms) {
         struct str message = mp_str(mp_get(it.value, "messageWithoutOutput"));
         if (!message.n) message = older_message_without_output(mp_str(mp_get(it.value, "message")));
         record_list_add(out,
@@ -191,7 +191,7 @@ static bool has_changed(struct incident_watch *w)
     w->has_gap = listed_open_gap(root).type == MP_MAP;
     if (w->has_gap != had_gap) return true;
     if (!seen || w->revision < seen || mp_str(mp_get(root, "continue")).n) return true;
-    for (struct mp_iter it = mp_items(mp_get(root, "items")); mp_iter_next(&it);)
+    mp_each(it, mp_get(root, "items"))
         if (mp_i64(mp_get(it.value, "revision"), 0) > seen &&
             !mp_is(mp_get(it.value, "resource"), "leases.coordination.k8s.io"))
             return true;

@@ -50,7 +50,7 @@ static void put_hidden(struct mp v, struct buf *out)
         return;
     }
     mp_put_map(out, v.count);
-    for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) {
+    mp_each(it, v) {
         mp_put_str(out, it.key);
         mp_put_z(out, hidden_value);
     }
@@ -71,8 +71,7 @@ static void put_concealed(struct mp v, bool secret, struct buf *out)
 {
     if (v.type == MP_ARRAY) {
         mp_put_array(out, v.count);
-        for (struct mp_iter it = mp_items(v); mp_iter_next(&it);)
-            put_concealed(it.value, secret, out);
+        mp_each(it, v) put_concealed(it.value, secret, out);
         return;
     }
     if (v.type != MP_MAP) {
@@ -86,7 +85,7 @@ static void put_concealed(struct mp v, bool secret, struct buf *out)
                       (is_helm_release(v) && !mp_is(mp_get(v, "resource"), "secrets"));
     size_t mark = mp_begin(out);
     uint32_t count = 0;
-    for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) {
+    mp_each(it, v) {
         if (is_one_of(it.key, omitted_members, COUNT_OF(omitted_members))) continue;
         mp_put_str(out, it.key);
         count++;

@@ -219,7 +219,7 @@ static void handle_message(struct mcp_backend *b, struct mp message, struct buf 
 static void handle_batch(struct mcp_backend *b, struct mp batch, struct buf *out)
 {
     record_list_auto struct record_list responses = {0};
-    for (struct mp_iter it = mp_items(batch); mp_iter_next(&it);) {
+    mp_each(it, batch) {
         buf_auto struct buf response = BUF_INIT;
         handle_message(b, it.value, &response);
         if (response.len) record_list_add_json(&responses, FIELD_JSON(NULL, &response));

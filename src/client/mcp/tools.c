@@ -293,7 +293,7 @@ static bool has_form(struct str text, enum argument_form form)
 
 static bool put_revisions(struct mp list, struct buf *out)
 {
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+    mp_each(it, list) {
         if (mp_i64(it.value, 0) <= 0) return false;
         buf_printf(out, "%s%" PRId64, out->len ? "," : "", mp_i64(it.value, 0));
     }
@@ -329,7 +329,7 @@ static enum argument_id tool_argument(const struct mcp_tool *t, struct str name)
 static int read_arguments(const struct mcp_tool *t, struct mp given, struct call_arguments *out,
                           struct error *err)
 {
-    for (struct mp_iter it = mp_items(given); mp_iter_next(&it);) {
+    mp_each(it, given) {
         buf_auto struct buf text = BUF_INIT;
         enum argument_id id = tool_argument(t, it.key);
         const struct mcp_argument *a = &arguments_by_id[id];

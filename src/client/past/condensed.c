@@ -26,7 +26,7 @@ static bool is_status_update(struct mp change)
         return false;
     struct str caller = mp_str(mp_path(change, "caller.user"));
     bool is_by_hand = user_works_by_hand(caller.n ? caller : mp_str(mp_get(change, "who")));
-    for (struct mp_iter it = mp_items(fields); mp_iter_next(&it);)
+    mp_each(it, fields)
         if (!is_status_field(it.value, is_by_hand)) return false;
     return mp_at(fields, 0).type != MP_END || mp_is(type, "StatusChanged");
 }
@@ -40,7 +40,7 @@ static bool has_release(const struct condensed_changes *c, int64_t id)
 
 void condensed_changes_add(struct condensed_changes *c, struct mp items)
 {
-    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);) {
+    mp_each(it, items) {
         int64_t id = c->groups ? release_id_of(it.value) : 0;
         bool is_new = !id || !has_release(c, id);
         if (!id && is_status_update(it.value)) {

@@ -13,14 +13,13 @@ static bool masters_left(struct past_cli *p, int64_t revision, struct buf *up, s
     if (session_fetch(p->session, SESSION_CALL(.path = "/logship/status"), &answer, NULL))
         return false;
     struct mp masters = mp_get(mp_read_buf(&answer.packed), "masters");
-    for (struct mp_iter it = mp_items(masters); mp_iter_next(&it);) {
+    mp_each(it, masters) {
         struct str name = mp_str(mp_get(it.value, "name"));
         struct buf *list = mp_bool(mp_get(it.value, "up"), false) ? up : down;
         if (mp_i64(mp_get(it.value, "erased"), 0) < revision)
             buf_printf(list, "%s%.*s", list->len ? ", " : "", STR_ARGS(name));
     }
-    for (struct mp_iter it = mp_items(mp_path(mp_read_buf(&answer.packed), "sites.masters"));
-         mp_iter_next(&it);) {
+    mp_each(it, mp_path(mp_read_buf(&answer.packed), "sites.masters")) {
         struct buf *list = mp_bool(mp_get(it.value, "answers"), false) ? up : down;
         if (mp_is(mp_get(it.value, "role"), "follower") &&
             mp_i64(mp_get(it.value, "erased"), 0) < revision)
@@ -64,8 +63,7 @@ void erase_warn_of_lost_changes(struct past_cli *p)
         print_line(stderr,
                    "Warning: cannot check whether other sites keep copies of the values: %.*s",
                    (int)strcspn(err.text, "\n"), err.text);
-    for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&answer.packed), "masters"));
-         mp_iter_next(&it);)
+    mp_each(it, mp_get(mp_read_buf(&answer.packed), "masters"))
         if (mp_get(it.value, "lost").type == MP_MAP)
             print_line(stderr,
                        "%.*s may still have the values in lost-%lld in its data directory. Delete "

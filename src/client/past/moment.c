@@ -2,7 +2,7 @@
 
 static bool begins_deletion(struct mp change)
 {
-    for (struct mp_iter it = mp_items(mp_get(change, "fields")); mp_iter_next(&it);)
+    mp_each(it, mp_get(change, "fields"))
         if (mp_is(mp_get(it.value, "path"), "metadata.deletionTimestamp"))
             return mp_get(it.value, "old").type == MP_END;
     return false;
@@ -11,7 +11,7 @@ static bool begins_deletion(struct mp change)
 struct mp find_last_deletion(struct mp changes)
 {
     struct mp found = {0}, uid = {0};
-    for (struct mp_iter it = mp_items(changes); mp_iter_next(&it);) {
+    mp_each(it, changes) {
         bool deleted = mp_is(mp_get(it.value, "change"), "Deleted");
         if (found.type != MP_END && !mp_same(mp_get(it.value, "uid"), uid)) break;
         if (found.type == MP_END && !deleted && !begins_deletion(it.value)) continue;
@@ -26,7 +26,7 @@ static struct mp find_last_gap(struct mp recording, const char *resource, int64_
                                int64_t ends_after_ms)
 {
     struct mp found = {0};
-    for (struct mp_iter it = mp_items(mp_get(recording, "gaps")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(recording, "gaps")) {
         struct mp resources = mp_get(it.value, "resources");
         int64_t from_ms = mp_i64(mp_get(it.value, "fromMs"), 0);
         if ((!resources.count || mp_list_has(resources, str_of(resource))) &&

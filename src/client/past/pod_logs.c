@@ -104,7 +104,7 @@ static bool add_pods_with_log(const struct log_reader *r, struct mp symptom,
 {
     buf_auto struct buf log = BUF_INIT;
     struct mp pod = read_symptom_log(r, symptom, &log);
-    for (struct mp_iter it = mp_items(mp_get(symptom, "pods")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(symptom, "pods")) {
         record_list_auto struct record_list lines = {0};
         if (it.value.raw.p == pod.raw.p) pod_logs_last_lines(buf_str(&log), &lines);
         record_list_add(out, FIELD_EDIT(NULL, it.value, OMIT_EMPTY(FIELD_LIST("log", &lines))));
@@ -121,7 +121,7 @@ void pod_logs_add(struct session *s, uint64_t started_ms, struct buf *answer)
     struct mp root = mp_read_buf(answer);
     if (!mp_get(root, "items").count) return;
     if (r.end_ms > started_ms + ANSWER_MS) r.end_ms = started_ms + ANSWER_MS;
-    for (struct mp_iter it = mp_items(mp_get(root, "items")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(root, "items")) {
         record_list_auto struct record_list pods = {0};
         struct str incident = mp_str(mp_get(it.value, "incident"));
         bool done = incident.n && map_get(&with_log, incident.p, incident.n);
@@ -169,7 +169,7 @@ void pod_logs_use_as_evidence(struct session *s, const char *target, bool skips_
     if (r.end_ms > started_ms + ANSWER_MS - ONE_LOG_MS) return;
     buf_auto struct buf header = BUF_INIT, small = BUF_INIT;
     session_answer_auto struct session_answer again = {0};
-    for (struct mp_iter it = mp_items(mp_get(mp_read_buf(answer), "items")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(mp_read_buf(answer), "items")) {
         buf_auto struct buf log = BUF_INIT;
         if (header.len > (size_t)FULL_LOGS * EVIDENCE_BYTES ||
             mp_is(mp_get(it.value, "confidence"), "proven"))

@@ -63,14 +63,13 @@ void suggestions_set_destination(const struct access_options *access)
 
 void suggestions_add_cluster(struct record_list *words)
 {
-    for (struct mp_iter it = mp_items(mp_read_buf(&suggested.history)); mp_iter_next(&it);)
+    mp_each(it, mp_read_buf(&suggested.history))
         record_list_add(words, FIELD_VALUE(NULL, it.value));
 }
 
 static void suggestions_put_words(const struct buf *words, struct buf *out)
 {
-    for (struct mp_iter it = mp_items(mp_read_buf(words)); mp_iter_next(&it);)
-        printable_put_command(out, " %.*s", STR_ARGS(it.value.s));
+    mp_each(it, mp_read_buf(words)) printable_put_command(out, " %.*s", STR_ARGS(it.value.s));
 }
 
 void suggestions_put_cluster(struct buf *out)

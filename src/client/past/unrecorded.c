@@ -27,7 +27,7 @@ void past_cli_warn_unrecorded(struct past_cli *p, unsigned words)
     if (session_lacks_history(p->session)) return;
     bool known = !session_fetch(p->session, SESSION_CALL(.path = "/logship/status"), &answer, NULL);
     struct mp masters = known ? mp_get(mp_read_buf(&answer.packed), "masters") : (struct mp){0};
-    for (struct mp_iter it = mp_items(masters); mp_iter_next(&it);) {
+    mp_each(it, masters) {
         unsigned lacks = words & ~words_of(it.value);
         /* A master without a version has never reported its status. */
         if (!lacks || !mp_str(mp_get(it.value, "build")).n) continue;

@@ -77,7 +77,7 @@ static int put_response(struct report *r, struct mp found, uint64_t limit)
     if (rc) return rc;
     /* The last page has no token. */
     if (!str_to_u64(mp_str(mp_get(found, "continue")), &next)) next = 0;
-    for (struct mp_iter it = mp_items(mp_get(found, "items")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(found, "items")) {
         uint64_t from = (uint64_t)mp_i64(mp_path(it.value, "from.revision"), 0);
         while (at < l.count && l.items[at]->from.revision < from) at++;
         if (at < l.count && l.items[at]->from.revision == from)

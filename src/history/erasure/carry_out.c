@@ -41,7 +41,7 @@ static int changes_gather(struct erased_changes *all, const struct recorded_eras
                           size_t count, struct error *err)
 {
     for (size_t i = 0; i < count; i++) {
-        for (struct mp_iter it = mp_items(erasures[i].erasure.entries); mp_iter_next(&it);) {
+        mp_each(it, erasures[i].erasure.entries) {
             struct erased_change c = {.by = &erasures[i]};
             if (!erasure_entry_read(it.value, &c.entry))
                 return error_set(err, E_CORRUPT, "the erasure of revision %" PRIu64 " is damaged",

@@ -98,7 +98,7 @@ static struct erased_record *record_of(const struct erasure_check *c, uint64_t i
 static unsigned mark_named(const struct erasure_check *c, const struct erasure *e, uint64_t first)
 {
     unsigned left = 0;
-    for (struct mp_iter it = mp_items(e->entries); mp_iter_next(&it);) {
+    mp_each(it, e->entries) {
         struct erasure_entry entry;
         if (!erasure_entry_read(it.value, &entry) || entry.index < first) continue;
         struct erased_record *r = record_of(c, entry.index);

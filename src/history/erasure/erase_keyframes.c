@@ -25,10 +25,10 @@ struct keyframe_change {
 /* Returns whether the erasure lists the document with this digest. */
 static bool names_document(const struct erasure *e, const struct digest *d)
 {
-    for (struct mp_iter it = mp_items(e->others); mp_iter_next(&it);)
+    mp_each(it, e->others)
         if (it.value.s.n == sizeof *d && memcmp(it.value.s.p, d, sizeof *d) == 0) return true;
-    for (struct mp_iter entries = mp_items(e->entries); mp_iter_next(&entries);)
-        for (struct mp_iter v = mp_items(mp_at(entries.value, 2)); mp_iter_next(&v);)
+    mp_each(entries, e->entries)
+        mp_each(v, mp_at(entries.value, 2))
             for (uint32_t i = 1; i <= 2; i++) {
                 struct mp named = mp_at(v.value, i);
                 if (named.type == MP_BIN && memcmp(named.s.p, d, sizeof *d) == 0) return true;

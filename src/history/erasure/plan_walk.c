@@ -24,7 +24,7 @@ static bool were_erased(const struct doc *d, const struct buf *values)
 
 static bool fields_differ(const struct erasure_walk *w, const struct doc *d)
 {
-    for (struct mp_iter it = mp_items(w->erasure.fields); mp_iter_next(&it);) {
+    mp_each(it, w->erasure.fields) {
         buf_auto struct buf old = BUF_INIT, new = BUF_INIT;
         field_values(doc_root(d), mp_str(it.value), &old);
         if (w->present) field_values(doc_root(w->present->body), mp_str(it.value), &new);

@@ -35,7 +35,7 @@ static bool is_outdated(struct mp copy, struct mp now)
 /* A Secret's stringData is stored as `data`, so it has to be compared in base64. */
 static bool is_outdated_text(struct mp copy, struct mp data)
 {
-    for (struct mp_iter it = mp_items(copy); mp_iter_next(&it);) {
+    mp_each(it, copy) {
         buf_auto struct buf text = BUF_INIT;
         base64_encode(mp_str(it.value), &text);
         if (!str_eq(mp_str(mp_get_str(data, it.key)), buf_str(&text))) return true;

@@ -184,7 +184,7 @@ static bool is_routine_key(struct str key)
 
 static bool has_only_routine_keys(struct mp map)
 {
-    for (struct mp_iter it = mp_items(map); mp_iter_next(&it);)
+    mp_each(it, map)
         if (!is_routine_key(it.key)) return false;
     return map.type == MP_MAP || map.type == MP_END;
 }

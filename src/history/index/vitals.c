@@ -101,7 +101,7 @@ static struct mp bad_phase(struct mp status)
 {
     static const char *const keys[] = {"phase", "state", "status", "health"};
     struct mp phases[COUNT_OF(keys)] = {0};
-    for (struct mp_iter it = mp_items(status); mp_iter_next(&it);)
+    mp_each(it, status)
         for (size_t i = 0; i < COUNT_OF(keys); i++)
             if (str_is(it.key, keys[i]))
                 phases[i] = str_is(it.key, "health") ? mp_get(it.value, "status") : it.value;
@@ -119,7 +119,7 @@ struct mp vitals_failure(struct mp status, struct str type)
 static bool containers_are_well(struct mp statuses, bool *have_ended)
 {
     *have_ended = statuses.count;
-    for (struct mp_iter it = mp_items(statuses); mp_iter_next(&it);) {
+    mp_each(it, statuses) {
         struct mp state = mp_get(it.value, "state"), end = mp_get(state, "terminated");
         struct str waits = text_at(state, "waiting.reason");
         if (mp_i64(mp_get(it.value, "restartCount"), 0) || mp_get(it.value, "lastState").count ||
@@ -134,7 +134,7 @@ static bool containers_are_well(struct mp statuses, bool *have_ended)
 static enum health pod_health(struct mp status)
 {
     bool is_ready = false, is_refused = false, has_ended;
-    for (struct mp_iter it = mp_items(mp_get(status, "conditions")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(status, "conditions")) {
         struct mp type = mp_get(it.value, "type");
         if (mp_is(type, "DisruptionTarget")) return HEALTH_ALARM;
         if (!mp_is(type, "Ready") && !mp_is(type, "PodScheduled")) continue;
@@ -211,8 +211,8 @@ static void note_warning(struct vitals *v, struct mp body)
 
 static void note_endpoints(struct vitals *v, const struct event *e)
 {
-    for (struct mp_iter subset = mp_items(doc_path(e->body, "subsets")); mp_iter_next(&subset);)
-        for (struct mp_iter it = mp_items(mp_get(subset.value, "addresses")); mp_iter_next(&it);) {
+    mp_each(subset, doc_path(e->body, "subsets"))
+        mp_each(it, mp_get(subset.value, "addresses")) {
             uint32_t family = family_of_pod(e->ns, text_at(it.value, "targetRef.name"));
             v->family = v->value++ && family != v->family ? 0 : family;
         }
@@ -224,7 +224,7 @@ static uint64_t shape_of(struct mp value)
                                           "env",      "args",        "command"};
     uint64_t sum = 0;
     if (value.type != MP_MAP && value.type != MP_ARRAY) return name_hash(0, value.raw);
-    for (struct mp_iter it = mp_items(value); mp_iter_next(&it);) {
+    mp_each(it, value) {
         size_t i = 0;
         while (i < COUNT_OF(ignored) && !str_is(it.key, ignored[i])) i++;
         /* The keys of labels are the user's, and may well be "env". */
@@ -246,12 +246,11 @@ static void note_workload(struct vitals *v, struct mp spec)
 
 bool vitals_pod_needs_devices(const struct doc *body)
 {
-    for (struct mp_iter list = mp_items(doc_path(body, "spec")); mp_iter_next(&list);) {
+    mp_each(list, doc_path(body, "spec")) {
         if (str_is(list.key, "resourceClaims") && list.value.count) return true;
         if (!str_is(list.key, "containers") && !str_is(list.key, "initContainers")) continue;
-        for (struct mp_iter c = mp_items(list.value); mp_iter_next(&c);)
-            for (struct mp_iter it = mp_items(mp_path(c.value, "resources.limits"));
-                 mp_iter_next(&it);)
+        mp_each(c, list.value)
+            mp_each(it, mp_path(c.value, "resources.limits"))
                 if (it.key.n && memchr(it.key.p, '/', it.key.n) && !mp_is(it.value, "0"))
                     return true;
     }

@@ -7,7 +7,7 @@ enum endpoints_state { ENDPOINTS_UNKNOWN, ENDPOINTS_OUT, ENDPOINTS_SERVE };
 
 static bool has_addresses(const struct doc *endpoints)
 {
-    for (struct mp_iter it = mp_items(doc_path(endpoints, "subsets")); mp_iter_next(&it);)
+    mp_each(it, doc_path(endpoints, "subsets"))
         if (mp_get(it.value, "addresses").count) return true;
     return false;
 }

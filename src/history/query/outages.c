@@ -43,8 +43,7 @@ static int find_pod_end(struct outages *o, struct past_events *out)
     unsigned pods = 0;
     int rc = 0;
     from = from > BLOCK_REVISIONS ? from - BLOCK_REVISIONS : 1;
-    for (struct mp_iter s = mp_items(doc_path(served ? served->event.body : NULL, "subsets"));
-         mp_iter_next(&s);)
+    mp_each(s, doc_path(served ? served->event.body : NULL, "subsets"))
         for (struct mp_iter it = mp_items(mp_get(s.value, "addresses"));
              !rc && pods < PODS_MAX && mp_iter_next(&it);) {
             struct past_events found = {0};

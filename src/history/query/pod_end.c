@@ -61,7 +61,7 @@ static int put_node(struct describer *t, const struct past_event *end, const str
 static struct mp container_status(const struct object *pod, struct str name)
 {
     struct mp all = pod ? status_path(pod->status, "containerStatuses") : (struct mp){0};
-    for (struct mp_iter it = mp_items(all); mp_iter_next(&it);)
+    mp_each(it, all)
         if (str_eq(mp_str(mp_get(it.value, "name")), name)) return it.value;
     return (struct mp){0};
 }
@@ -80,7 +80,7 @@ static struct mp new_end(struct mp before, struct mp after)
 static bool put_container(const struct object *before, const struct object *after, struct buf *text)
 {
     struct mp all = status_path(after->status, "containerStatuses");
-    for (struct mp_iter it = mp_items(all); mp_iter_next(&it);) {
+    mp_each(it, all) {
         struct str name = mp_str(mp_get(it.value, "name"));
         struct mp ended = new_end(container_status(before, name), it.value);
         struct str reason = mp_str(mp_get(ended, "reason")),

@@ -18,7 +18,7 @@
 /* Returns the condition if it has this value, and otherwise MP_END. */
 static struct mp condition_with(struct mp status, const char *type, const char *value)
 {
-    for (struct mp_iter it = mp_items(mp_get(status, "conditions")); mp_iter_next(&it);)
+    mp_each(it, mp_get(status, "conditions"))
         if (mp_is(mp_get(it.value, "type"), type) && mp_is(mp_get(it.value, "status"), value))
             return it.value;
     return (struct mp){0};

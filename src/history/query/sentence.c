@@ -87,9 +87,7 @@ static void put_actor(const struct described_change *c, struct buf *out)
 
 struct mp sentence_owner(const struct object *o)
 {
-    for (struct mp_iter it =
-             mp_items(o ? doc_path(o->body, "metadata.ownerReferences") : (struct mp){0});
-         mp_iter_next(&it);)
+    mp_each(it, o ? doc_path(o->body, "metadata.ownerReferences") : (struct mp){0})
         if (mp_bool(mp_get(it.value, "controller"), false)) return it.value;
     return (struct mp){0};
 }
@@ -170,7 +168,7 @@ static bool put_waiting(const struct object *pod, struct buf *out)
 {
     static const char *const lists[] = {"initContainerStatuses", "containerStatuses"};
     for (int i = 0; i < 2; i++)
-        for (struct mp_iter it = mp_items(status_path(pod->status, lists[i])); mp_iter_next(&it);) {
+        mp_each(it, status_path(pod->status, lists[i])) {
             struct mp waiting = mp_path(it.value, "state.waiting");
             struct str reason = mp_str(mp_get(waiting, "reason")),
                        why = mp_str(mp_get(waiting, "message"));
@@ -187,8 +185,7 @@ static bool put_waiting(const struct object *pod, struct buf *out)
 
 static struct str condition_status(const struct object *o, const char *type)
 {
-    for (struct mp_iter it = mp_items(o ? status_path(o->status, "conditions") : (struct mp){0});
-         mp_iter_next(&it);)
+    mp_each(it, o ? status_path(o->status, "conditions") : (struct mp){0})
         if (mp_is(mp_get(it.value, "type"), type)) return mp_str(mp_get(it.value, "status"));
     return (struct str){0};
 }
@@ -209,8 +206,7 @@ static bool put_failure(const struct object *o, struct buf *out)
                     {.type = "Progressing", .status = "False", .words = "is not progressing"},
                     {.type = "Failed", .status = "True", .words = "failed"}};
     enum { FAILURES = COUNT_OF(failures) };
-    for (struct mp_iter it = mp_items(o ? status_path(o->status, "conditions") : (struct mp){0});
-         mp_iter_next(&it);)
+    mp_each(it, o ? status_path(o->status, "conditions") : (struct mp){0})
         for (int i = 0; i < FAILURES; i++) {
             struct str why = mp_str(mp_get(it.value, "message"));
             if (!mp_is(mp_get(it.value, "type"), failures[i].type) || !why.n ||
@@ -257,8 +253,7 @@ static bool put_new_condition(const struct described_change *c, struct buf *out)
 {
     static const char *const types[] = {"DisruptionTarget", "Ready", "Available"};
     for (size_t i = 0; i < COUNT_OF(types); i++)
-        for (struct mp_iter it = mp_items(status_path(c->after->status, "conditions"));
-             mp_iter_next(&it);) {
+        mp_each(it, status_path(c->after->status, "conditions")) {
             const struct event e = {.condition = {.type = mp_str(mp_get(it.value, "type")),
                                                   .status = mp_str(mp_get(it.value, "status")),
                                                   .reason = mp_str(mp_get(it.value, "reason")),

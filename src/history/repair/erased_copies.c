@@ -50,7 +50,7 @@ static int load_erasure(struct repair *r, const struct log_run *run, uint64_t re
 static bool erasure_changes(const struct erasure *e, struct log_range range)
 {
     struct erasure_entry entry;
-    for (struct mp_iter it = mp_items(e->entries); mp_iter_next(&it);)
+    mp_each(it, e->entries)
         if (erasure_entry_read(it.value, &entry) && range.first <= entry.index &&
             entry.index <= range.last)
             return true;
@@ -204,7 +204,7 @@ int erased_copies_find_pending(struct repair *r, struct log_range *out, struct e
     int rc =
         list_erasures(r, NULL, store_erased_get(r->store), r->at.last_erasure, log, &list, err);
     for (size_t i = 0; !rc && i < list.count; i++)
-        for (struct mp_iter it = mp_items(list.items[i].erasure.entries); mp_iter_next(&it);) {
+        mp_each(it, list.items[i].erasure.entries) {
             mem_grow(all, count, cap, 64);
             all[count].revision = list.items[i].revision;
             count += erasure_entry_read(it.value, &all[count].entry) &&

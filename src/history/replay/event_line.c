@@ -132,7 +132,7 @@ static void put_value(struct mp value, struct buf *out)
 
 static void put_caller(const struct logged_event *l, struct buf *out)
 {
-    for (struct mp_iter it = mp_items(l->caller); mp_iter_next(&it);) {
+    mp_each(it, l->caller) {
         if (str_is(it.key, "user") && str_eq(it.value.s, l->txn->user)) continue;
         buf_printf(out, " %.*s=", STR_ARGS(it.key));
         put_value(it.value, out);

@@ -260,7 +260,7 @@ void blame_note_managers(struct blame *b, struct mp version, struct mp entries, 
     mem_auto bool *claimed = mem_zalloc((b->count + 1) * sizeof *claimed);
     if (entries.type != MP_ARRAY) return;
     entries = mp_read(arena_text(b->memory, entries.raw), entries.raw.n);
-    for (struct mp_iter it = mp_items(entries); mp_iter_next(&it);) {
+    mp_each(it, entries) {
         struct blame_owner o = {mp_str(mp_get(it.value, "manager")),
                                 mp_str(mp_get(it.value, "time")), change, claimed};
         struct fieldset set = {0};

@@ -74,7 +74,7 @@ bool values_same(struct mp a, struct mp b)
 
 bool value_mentions(struct mp value, struct str text)
 {
-    for (struct mp_iter it = mp_items(value); mp_iter_next(&it);)
+    mp_each(it, value)
         if (value_mentions(it.value, text)) return true;
     return value.type == MP_STR && str_eq(value.s, text);
 }

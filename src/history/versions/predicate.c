@@ -50,7 +50,7 @@ static int64_t count_one(struct mp object)
 static int64_t count_endpoints(struct mp object)
 {
     int64_t n = 0;
-    for (struct mp_iter it = mp_items(mp_get(object, "subsets")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(object, "subsets")) {
         struct mp addresses = mp_get(it.value, "addresses");
         n += addresses.type == MP_ARRAY ? addresses.count : 0;
     }
@@ -66,8 +66,7 @@ static int64_t count_ready(struct mp object)
 static int64_t count_restarts(struct mp object)
 {
     int64_t n = 0;
-    for (struct mp_iter it = mp_items(mp_path(object, "status.containerStatuses"));
-         mp_iter_next(&it);)
+    mp_each(it, mp_path(object, "status.containerStatuses"))
         n = add_capped(n, mp_i64(mp_get(it.value, "restartCount"), 0));
     return n;
 }
@@ -276,7 +275,7 @@ static bool same_but_for_case(struct str a, struct str b)
 
 static bool condition_holds(const struct predicate *p, struct mp object, struct buf *found)
 {
-    for (struct mp_iter it = mp_items(mp_path(object, "status.conditions")); mp_iter_next(&it);) {
+    mp_each(it, mp_path(object, "status.conditions")) {
         struct str status = mp_str(mp_get(it.value, "status"));
         if (!status.n || !same_but_for_case(mp_str(mp_get(it.value, "type")), p->condition))
             continue;

@@ -19,8 +19,7 @@ unsigned values_likeness(struct mp a, struct mp b)
     uint64_t same = 0;
     if (a.type != MP_MAP || b.type != MP_MAP || !a.count || (uint64_t)a.count * b.count > PAIRS_MAX)
         return 0;
-    for (struct mp_iter it = mp_items(a); mp_iter_next(&it);)
-        same += values_same(it.value, mp_get_str(b, it.key));
+    mp_each(it, a) same += values_same(it.value, mp_get_str(b, it.key));
     return (unsigned)(100 * same / (a.count > b.count ? a.count : b.count));
 }
 
@@ -79,7 +78,7 @@ static void add_item(struct side *s, struct str item)
 static void read_elements(struct side *s, struct mp list, const struct side *base)
 {
     size_t known = base && base->items.count * list.count <= PAIRS_MAX ? base->items.count : 0;
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+    mp_each(it, list) {
         size_t i = 0;
         while (i < known && !values_same(element_at(base, i), it.value)) i++;
         add_item(s, i < known ? base->items.items[i] : it.value.raw);

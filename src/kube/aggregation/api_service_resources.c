@@ -24,8 +24,7 @@ static int entry_compare(const void *a, const void *b)
 
 static void read_texts(struct mp doc, const char *key, struct record_list *out)
 {
-    for (struct mp_iter it = mp_items(mp_get(doc, key)); mp_iter_next(&it);)
-        record_list_add(out, FIELD_TEXT(NULL, it.value));
+    mp_each(it, mp_get(doc, key)) record_list_add(out, FIELD_TEXT(NULL, it.value));
 }
 
 /* Appends a map with the fields that resources and subresources have in common. */
@@ -75,7 +74,7 @@ static void add_resource(struct record_list *out, const struct entry *e, struct 
 static size_t read_entries(struct mp resources, struct entry *all)
 {
     size_t count = 0;
-    for (struct mp_iter it = mp_items(resources); mp_iter_next(&it);) {
+    mp_each(it, resources) {
         struct entry e = {.sub = mp_str(mp_get(it.value, "name")), .doc = it.value};
         if (e.sub.n && str_split(&e.sub, '/', &e.resource) && e.resource.n) all[count++] = e;
     }
@@ -137,13 +136,12 @@ static void add_aggregated(struct record_list *out, struct mp doc)
 bool api_service_put_aggregated(struct mp groups, struct str group, struct str version,
                                 struct buf *json)
 {
-    for (struct mp_iter g = mp_items(mp_get(groups, "items")); mp_iter_next(&g);) {
+    mp_each(g, mp_get(groups, "items")) {
         if (!str_eq(mp_str(mp_path(g.value, "metadata.name")), group)) continue;
-        for (struct mp_iter v = mp_items(mp_get(g.value, "versions")); mp_iter_next(&v);) {
+        mp_each(v, mp_get(g.value, "versions")) {
             if (!str_eq(mp_str(mp_get(v.value, "version")), version)) continue;
             record_list_auto struct record_list out = {0};
-            for (struct mp_iter it = mp_items(mp_get(v.value, "resources")); mp_iter_next(&it);)
-                add_aggregated(&out, it.value);
+            mp_each(it, mp_get(v.value, "resources")) add_aggregated(&out, it.value);
             record_write_json(json, FIELD_LIST(NULL, &out));
             return true;
         }

@@ -92,7 +92,7 @@ static struct fieldset replaced_in_list(const struct replacement *r, struct type
 {
     struct lookup lookup_auto old = view_index_elements(r->arena, v, live);
     struct fieldset out = {0};
-    for (struct mp_iter it = mp_items(config); mp_iter_next(&it);) {
+    mp_each(it, config) {
         struct step step = view_element_step(r->arena, v, it.value);
         const struct fieldset_node *applied = fieldset_find(last, step);
         if (applied)

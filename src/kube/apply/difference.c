@@ -81,11 +81,11 @@ static bool index_elements(struct typed_view list, struct mp elements, struct bu
                            struct lookup *out)
 {
     size_t at = 0;
-    for (struct mp_iter it = mp_items(elements); mp_iter_next(&it);) {
+    mp_each(it, elements) {
         difference_put_element(texts, list, it.value);
         buf_putc(texts, '\0');
     }
-    for (struct mp_iter it = mp_items(elements); mp_iter_next(&it);) {
+    mp_each(it, elements) {
         struct str text = str_of(texts->data + at);
         at += text.n + 1;
         if (lookup_find(out, text) != LOOKUP_NONE) return false;

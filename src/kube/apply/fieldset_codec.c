@@ -14,8 +14,7 @@ static int codec_read_key(struct arena *a, struct mp fields, struct step *out)
 {
     struct step_field *list = mem_alloc((fields.count + 1) * sizeof *list);
     uint32_t count = 0;
-    for (struct mp_iter it = mp_items(fields); mp_iter_next(&it);)
-        list[count++] = (struct step_field){it.key, it.value};
+    mp_each(it, fields) list[count++] = (struct step_field){it.key, it.value};
     *out = step_of_key(a, list, count);
     mem_free(list);
     return 0;
@@ -105,7 +104,7 @@ static int codec_read(struct arena *a, struct mp fields, struct fieldset *out, b
         return error_set(err, E_INVALID, "FieldsV1 must contain only objects");
     *itself = fields.count == 0;
     fieldset_reserve(a, out, fields.count);
-    for (struct mp_iter it = mp_items(fields); mp_iter_next(&it);) {
+    mp_each(it, fields) {
         struct step step = {0};
         struct fieldset children = {0};
         bool member = false;

@@ -49,7 +49,7 @@ static void step_format_key(struct str json, struct buf *out)
     bool first = true;
     buf_putc(out, '[');
     if (json_parse(json.p, json.n, &packed, NULL) == 0)
-        for (struct mp_iter it = mp_items(mp_read_buf(&packed)); mp_iter_next(&it);) {
+        mp_each(it, mp_read_buf(&packed)) {
             buf_printf(out, "%s%.*s=", first ? "" : ",", STR_ARGS(it.key));
             json_write(it.value, out);
             first = false;

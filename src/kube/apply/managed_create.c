@@ -95,7 +95,7 @@ static bool creating_map(struct creating *c, struct typed_view v, struct mp map,
         (members.type == MP_MAP ? members.count : 0) + (typed ? v.type->field_count : 0);
     struct owned *all = arena_array(c->arena, struct owned, most + 1);
     uint32_t count = 0;
-    for (struct mp_iter it = mp_items(members); mp_iter_next(&it);)
+    mp_each(it, members)
         if (!managed_is_untracked(v, it.key) && (v.depth || !str_eq(it.key, c->reset)))
             all[count++] = (struct owned){it.key, it.value};
     if (typed && !there) count = creating_implied(v, members, all, count);
@@ -122,7 +122,7 @@ static bool creating_list(struct creating *c, struct typed_view v, struct mp lis
     struct owned *all = arena_array(c->arena, struct owned, list.count);
     enum step_kind kind = view_step_kind(v);
     uint32_t count = 0;
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
+    mp_each(it, list)
         all[count++] = (struct owned){view_element_step(c->arena, v, it.value).text, it.value};
     bool good = owned_sort(all, count);
     for (uint32_t i = 0; good && i < count; i++)

@@ -35,7 +35,7 @@ static bool removal_map(const struct removal *r, struct typed_view v, struct mp 
 {
     size_t mark = mp_begin(out);
     uint32_t pairs = 0;
-    for (struct mp_iter it = mp_items(map); mp_iter_next(&it);) {
+    mp_each(it, map) {
         const struct fieldset_node *node = fieldset_find(set, (struct step){STEP_FIELD, it.key});
         if (node && node->marks) continue;
         mp_put_str(out, it.key);
@@ -52,7 +52,7 @@ static bool removal_list(const struct removal *r, struct typed_view v, struct mp
 {
     size_t mark = mp_begin(out);
     uint32_t count = 0;
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+    mp_each(it, list) {
         const struct fieldset_node *node =
             fieldset_find(set, view_element_step(r->arena, v, it.value));
         if (node && node->marks) continue;

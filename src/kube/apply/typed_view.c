@@ -182,7 +182,6 @@ struct step view_element_step(struct arena *a, struct typed_view list, struct mp
 struct lookup view_index_elements(struct arena *a, struct typed_view list, struct mp elements)
 {
     struct lookup steps = {0};
-    for (struct mp_iter it = mp_items(elements); mp_iter_next(&it);)
-        lookup_add(&steps, view_element_step(a, list, it.value).text, it.value);
+    mp_each(it, elements) lookup_add(&steps, view_element_step(a, list, it.value).text, it.value);
     return steps;
 }

@@ -30,7 +30,7 @@ static uint64_t text_max(const struct structural_rules *r)
     uint64_t longest = 0;
     if (r && r->max_length >= 0) return 4 * (uint64_t)r->max_length;
     if (!r || r->enum_values.type != MP_ARRAY || !r->enum_values.count) return REQUEST_MAX;
-    for (struct mp_iter it = mp_items(r->enum_values); mp_iter_next(&it);)
+    mp_each(it, r->enum_values)
         if (it.value.type == MP_STR && it.value.s.n > longest) longest = it.value.s.n;
     return longest;
 }
@@ -54,8 +54,7 @@ static void set_list_keys(struct arena *a, const struct structural *s, struct ce
                                           : CEL_LIST_ATOMIC;
     if (s->list != STRUCTURAL_MAP || s->list_keys.type != MP_ARRAY) return;
     struct str *keys = arena_array(a, struct str, s->list_keys.count + 1);
-    for (struct mp_iter it = mp_items(s->list_keys); mp_iter_next(&it);)
-        keys[t->list_key_count++] = it.value.s;
+    mp_each(it, s->list_keys) keys[t->list_key_count++] = it.value.s;
     t->list_keys = keys;
 }
 

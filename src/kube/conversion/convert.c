@@ -57,11 +57,10 @@ static void convert_field(enum conversion how, const struct field *f, const stru
         convert_object(&below, v, out);
     } else if (deep && f->shape == SHAPE_LIST && v.type == MP_ARRAY) {
         mp_put_array(out, v.count);
-        for (struct mp_iter it = mp_items(v); mp_iter_next(&it);)
-            convert_object(&below, it.value, out);
+        mp_each(it, v) convert_object(&below, it.value, out);
     } else if (deep && f->shape == SHAPE_MAP && v.type == MP_MAP) {
         mp_put_map(out, v.count);
-        for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) {
+        mp_each(it, v) {
             mp_put_str(out, it.key);
             convert_object(&below, it.value, out);
         }
@@ -130,7 +129,7 @@ static uint32_t convert_fields_to_stored(const struct conversion_walk *w, struct
                                          struct buf *out)
 {
     uint32_t count = 0;
-    for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) {
+    mp_each(it, v) {
         const struct type_conversion *entry = find_conversion(w->type, it.key);
         if (entry && entry->outer) continue;
         struct str stored = entry ? str_of(entry->stored) : it.key;
@@ -149,7 +148,7 @@ static uint32_t convert_fields_from_stored(const struct conversion_walk *w, stru
 {
     uint32_t count = 0;
     bool exact = !convert_function(w->type);
-    for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) {
+    mp_each(it, v) {
         if (is_nested_object(w->type, it.key)) {
             count += convert_flatten(w, it.key, it.value, out);
             continue;
@@ -247,7 +246,7 @@ void convert_field_name(const struct kind_version *v, const char *field, struct 
 uint32_t convert_put_except(struct mp object, const char *const *keys, struct buf *out)
 {
     uint32_t count = 0;
-    for (struct mp_iter it = mp_items(object); mp_iter_next(&it);) {
+    mp_each(it, object) {
         const char *const *key = keys;
         while (*key && !str_is(it.key, *key)) key++;
         if (*key) continue;

@@ -152,7 +152,7 @@ static void saved_part_put_list(const struct saved_part *n, struct mp list, stru
     bool metrics = !strcmp(n->field, s->metrics);
     uint32_t count = 0;
     size_t mark = mp_begin(out);
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+    mp_each(it, list) {
         if (metrics && cpu_utilization(s, it.value).type != MP_END) continue;
         convert_value_from(type, stored, it.value, out);
         count++;
@@ -181,7 +181,7 @@ static void part_put_version(struct str name, struct mp part, unsigned known, st
     uint32_t count = 0;
     size_t mark = mp_begin(out);
     struct mp utilization = {0};
-    for (struct mp_iter it = mp_items(part); mp_iter_next(&it);) {
+    mp_each(it, part) {
         bool saved = false;
         for (unsigned i = 0; i < known; i++)
             saved |= str_is(name, saved_parts[i].part) && str_is(it.key, saved_parts[i].field);
@@ -213,7 +213,7 @@ static uint32_t annotations_put(enum conversion how, struct mp object, const str
     size_t start = out->len;
     mp_put_z(out, "annotations");
     size_t mark = mp_begin(out);
-    for (struct mp_iter it = mp_items(given); mp_iter_next(&it);) {
+    mp_each(it, given) {
         bool kept = true;
         for (unsigned i = 0; i < known; i++)
             kept &= !saved[i].len || !str_is(it.key, saved_parts[i].key);

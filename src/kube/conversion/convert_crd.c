@@ -14,7 +14,7 @@ static void schema_preserve_unknown(struct mp schema, bool root, struct buf *out
 static void schemas_preserve_unknown(struct mp properties, struct buf *out)
 {
     mp_put_map(out, properties.count);
-    for (struct mp_iter it = mp_items(properties); mp_iter_next(&it);) {
+    mp_each(it, properties) {
         mp_put_str(out, it.key);
         schema_preserve_unknown(it.value, false, out);
     }
@@ -93,8 +93,7 @@ static bool put_columns(struct mp columns, struct buf *out)
     if (columns.type != MP_ARRAY) return false;
     mp_put_z(out, "additionalPrinterColumns");
     mp_put_array(out, columns.count);
-    for (struct mp_iter it = mp_items(columns); mp_iter_next(&it);)
-        convert_value_to(beta, stable, it.value, out);
+    mp_each(it, columns) convert_value_to(beta, stable, it.value, out);
     return true;
 }
 
@@ -122,8 +121,7 @@ static void put_versions(struct mp spec, struct buf *out)
     mp_put_z(out, "versions");
     if (versions.type == MP_ARRAY && versions.count) {
         mp_put_array(out, versions.count);
-        for (struct mp_iter it = mp_items(versions); mp_iter_next(&it);)
-            put_version(spec, it.value, out);
+        mp_each(it, versions) put_version(spec, it.value, out);
         return;
     }
     record_write(&only, RECORD(FIELD_TEXT("name", name), FIELD_BOOL("served", true),
@@ -137,7 +135,7 @@ static void put_versions(struct mp spec, struct buf *out)
 static struct mp common_of(struct mp versions, const char *key)
 {
     struct mp first = mp_get(mp_at(versions, 0), key);
-    for (struct mp_iter it = mp_items(versions); mp_iter_next(&it);)
+    mp_each(it, versions)
         if (!mp_same(mp_get(it.value, key), first)) return (struct mp){0};
     return first;
 }
@@ -153,10 +151,10 @@ static void put_beta_versions(struct mp versions, struct buf *out)
 {
     mp_put_z(out, "versions");
     mp_put_array(out, versions.count);
-    for (struct mp_iter v = mp_items(versions); mp_iter_next(&v);) {
+    mp_each(v, versions) {
         size_t mark = mp_begin(out);
         uint32_t count = 0;
-        for (struct mp_iter it = mp_items(v.value); mp_iter_next(&it);) {
+        mp_each(it, v.value) {
             bool common = false;
             for (size_t i = 0; i < COMMON_FIELDS; i++)
                 common |= str_is(it.key, common_fields[i].own) &&
@@ -175,8 +173,7 @@ static void put_beta_columns(struct mp columns, struct buf *out)
     const struct type *beta = type_by_name("apiextensions.v1beta1.CustomResourceColumnDefinition");
     const struct type *stable = type_by_name("apiextensions.v1.CustomResourceColumnDefinition");
     mp_put_array(out, columns.count);
-    for (struct mp_iter it = mp_items(columns); mp_iter_next(&it);)
-        convert_value_from(beta, stable, it.value, out);
+    mp_each(it, columns) convert_value_from(beta, stable, it.value, out);
 }
 
 /* Returns whether every schema already preserves unknown fields everywhere, so that `preserveUnknownFields: true` in

@@ -14,7 +14,7 @@ void convert_key_case(struct mp v, bool upper, struct buf *out)
         mp_put_map(out, v.count);
     else
         mp_put(out, v);
-    for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) {
+    mp_each(it, v) {
         if (it.map) {
             mem_auto char *name = mem_strndup(it.key.n ? it.key.p : "", it.key.n);
             unsigned char first = (unsigned char)name[0];

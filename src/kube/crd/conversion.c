@@ -23,8 +23,7 @@ static const struct definition_version *version_last_written(const struct defini
 {
     const struct definition_version *last = NULL;
     struct str latest = {0};
-    for (struct mp_iter it = mp_items(doc_path(body, "metadata.managedFields"));
-         mp_iter_next(&it);) {
+    mp_each(it, doc_path(body, "metadata.managedFields")) {
         struct str at = mp_str(mp_get(it.value, "time"));
         if (mp_str(mp_get(it.value, "subresource")).n || str_cmp(at, latest) < 0) continue;
         const struct definition_version *used =

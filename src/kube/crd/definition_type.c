@@ -51,7 +51,7 @@ static void set_element_type(struct arena *memory, const struct structural *s, c
 static const char *join_keys(struct arena *memory, struct mp names)
 {
     buf_auto struct buf text = BUF_INIT;
-    for (struct mp_iter it = mp_items(names); mp_iter_next(&it);) {
+    mp_each(it, names) {
         if (text.len) buf_putc(&text, ',');
         buf_append(&text, mp_str(it.value).p, mp_str(it.value).n);
     }

@@ -22,20 +22,19 @@ static void formats_search_schema(struct format_search *s, struct mp schema)
     if (format.n && !format_is_recognized(format, mp_str(mp_get(schema, "type"))) &&
         !map_put(&s->seen, format.p, format.n, s) && s->fn)
         s->fn(s->ctx, format);
-    for (struct mp_iter it = mp_items(schema); mp_iter_next(&it);) {
+    mp_each(it, schema) {
         if (str_is(it.key, "items") || str_is(it.key, "additionalProperties") ||
             str_is(it.key, "not"))
             formats_search_schema(s, it.value);
         else if (str_is(it.key, "properties") || str_is(it.key, "allOf") ||
                  str_is(it.key, "anyOf") || str_is(it.key, "oneOf"))
-            for (struct mp_iter each = mp_items(it.value); mp_iter_next(&each);)
-                formats_search_schema(s, each.value);
+            mp_each(each, it.value) formats_search_schema(s, each.value);
     }
 }
 
 static void formats_search_crd(struct format_search *s, struct mp crd)
 {
-    for (struct mp_iter it = mp_items(mp_path(crd, "spec.versions")); mp_iter_next(&it);)
+    mp_each(it, mp_path(crd, "spec.versions"))
         formats_search_schema(s, mp_path(it.value, "schema.openAPIV3Schema"));
 }
 

@@ -61,13 +61,11 @@ static uint32_t adjust_serviceaccount(struct mp doc, struct mp old, struct buf *
     struct mp secrets = mp_get(doc, "secrets");
     bool plain = true;
     (void)old;
-    for (struct mp_iter it = mp_items(secrets); mp_iter_next(&it);)
-        plain &= it.value.count == (mp_get(it.value, "name").type != MP_END);
+    mp_each(it, secrets) plain &= it.value.count == (mp_get(it.value, "name").type != MP_END);
     if (plain) return 0;
     mp_put_z(patch, "secrets");
     record_list_auto struct record_list names = {0};
-    for (struct mp_iter it = mp_items(secrets); mp_iter_next(&it);)
-        record_list_add(&names, RECORD(FIELD_COPY("name", it.value)));
+    mp_each(it, secrets) record_list_add(&names, RECORD(FIELD_COPY("name", it.value)));
     record_write(patch, FIELD_LIST(NULL, &names));
     return 1;
 }
@@ -103,7 +101,7 @@ static uint32_t adjust_device_statuses(struct mp status, struct mp old, struct b
     buf_auto struct buf kept = BUF_INIT;
     uint32_t count = 0;
     if (mp_get(status, "allocation").type == MP_MAP) return 0;
-    for (struct mp_iter it = mp_items(devices); mp_iter_next(&it);) {
+    mp_each(it, devices) {
         if (device_status_find(before, it.value) >= 0) continue;
         mp_put(&kept, it.value);
         count++;
@@ -139,7 +137,7 @@ static uint32_t adjust_pod_status(struct mp status, struct mp old, struct buf *p
         mp_get(old, OBSERVED).type != MP_END && mp_get(status, OBSERVED).type == MP_END;
     bool keeps_other = false;
     if (str_eq(status.raw, old.raw)) return 0;
-    for (struct mp_iter it = mp_items(mp_get(status, "conditions")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(status, "conditions")) {
         struct mp kept = mp_get(it.value, OBSERVED).type == MP_END
                              ? observed_by(before, mp_get(it.value, "type"))
                              : (struct mp){0};
@@ -176,11 +174,11 @@ static uint32_t adjust_endpoint_slice(struct mp doc, struct mp old, struct buf *
         !memmem(endpoints.raw.p, endpoints.raw.n, topology, strlen(topology)) ||
         mp_same(endpoints, before))
         return 0;
-    for (struct mp_iter it = mp_items(before); mp_iter_next(&it);) {
+    mp_each(it, before) {
         struct str host = topology_host(it.value);
         if (!name_check_dns_subdomain(host)) map_put(&hosts, host.p, host.n, &hosts);
     }
-    for (struct mp_iter it = mp_items(endpoints); mp_iter_next(&it);) {
+    mp_each(it, endpoints) {
         struct str host = topology_host(it.value);
         bool moves = host.n && mp_get(it.value, "nodeName").type == MP_END &&
                      map_get(&hosts, host.p, host.n);

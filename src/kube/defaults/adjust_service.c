@@ -130,7 +130,7 @@ struct port_set {
 
 static void port_set_of(struct mp ports, struct port_set *out)
 {
-    for (struct mp_iter it = mp_items(ports); mp_iter_next(&it);) {
+    mp_each(it, ports) {
         int64_t port = mp_i64(mp_get(it.value, "nodePort"), 0);
         if (port > 0 && port < PORTS)
             out->bits[port / PORT_BITS] |= (uint64_t)1 << port % PORT_BITS;
@@ -164,13 +164,13 @@ static void keep_node_ports(struct service_update *u, struct mp ports)
     record_list_auto struct record_list list = {0};
     bool kept = false;
     port_set_of(ports, &used);
-    for (struct mp_iter it = mp_items(before); mp_iter_next(&it);) {
+    mp_each(it, before) {
         struct str name = name_of(it.value);
         int64_t port = mp_i64(mp_get(it.value, "nodePort"), 0);
         if (port > 0 && !port_set_has(&used, port))
             map_put(&old, name.p, name.n, (void *)(uintptr_t)port); // NOLINT(*-int-to-ptr)
     }
-    for (struct mp_iter it = mp_items(ports); mp_iter_next(&it);) {
+    mp_each(it, ports) {
         struct str name = name_of(it.value);
         int64_t port = mp_i64(mp_get(it.value, "nodePort"), 0);
         int64_t old_port = port ? 0 : (int64_t)(uintptr_t)map_get(&old, name.p, name.n);
@@ -188,7 +188,7 @@ static void drop_node_ports(struct service_update *u, struct mp ports)
     struct port_set before = {{0}};
     record_list_auto struct record_list list = {0};
     port_set_of(mp_get(u->old, "ports"), &before);
-    for (struct mp_iter it = mp_items(ports); mp_iter_next(&it);) {
+    mp_each(it, ports) {
         int64_t port = mp_i64(mp_get(it.value, "nodePort"), 0);
         if (port && !port_set_has(&before, port)) return;
         add_port(&list, it.value, 0);

@@ -32,7 +32,7 @@ static void put_object(struct walk *w, const struct type *type, struct mp v, str
     }
     uint32_t pairs = 0;
     size_t mark = mp_begin(out);
-    for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) {
+    mp_each(it, v) {
         const struct field *f = type_field(type, it.key);
         if (f && str_is(it.key, REFERENCE)) {
             pairs += w->put_reference(w, it.value, out);
@@ -45,8 +45,7 @@ static void put_object(struct walk *w, const struct type *type, struct mp v, str
             continue;
         }
         mp_put_array(out, it.value.count);
-        for (struct mp_iter item = mp_items(it.value); mp_iter_next(&item);)
-            put_object(w, f->type, item.value, out);
+        mp_each(item, it.value) put_object(w, f->type, item.value, out);
     }
     mp_end_map(out, mark, pairs);
 }

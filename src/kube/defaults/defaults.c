@@ -28,11 +28,10 @@ static void apply_to_value(const struct default_scope *at, const struct field *f
         apply_to_object(at, f->type, v, out);
     } else if (deep && f->shape == SHAPE_LIST && v.type == MP_ARRAY) {
         mp_put_array(out, v.count);
-        for (struct mp_iter it = mp_items(v); mp_iter_next(&it);)
-            apply_to_object(at, f->type, it.value, out);
+        mp_each(it, v) apply_to_object(at, f->type, it.value, out);
     } else if (deep && f->shape == SHAPE_MAP && v.type == MP_MAP) {
         mp_put_map(out, v.count);
-        for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) {
+        mp_each(it, v) {
             mp_put_str(out, it.key);
             apply_to_object(at, f->type, it.value, out);
         }

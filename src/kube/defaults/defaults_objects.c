@@ -94,11 +94,11 @@ bool default_secret_data(const struct default_scope *at, struct mp given, struct
 {
     struct mp plain = mp_get(at->object, "stringData");
     record_list_auto struct record_list data = {0};
-    for (struct mp_iter it = mp_items(given); mp_iter_next(&it);)
+    mp_each(it, given)
         if (mp_get_str(plain, it.key).type == MP_END)
             record_list_add_pair(&data, it.key, FIELD_VALUE(NULL, it.value));
     struct buf text buf_auto = BUF_INIT;
-    for (struct mp_iter it = mp_items(plain); mp_iter_next(&it);) {
+    mp_each(it, plain) {
         buf_clear(&text);
         base64_encode(mp_str(it.value), &text);
         record_list_add_pair(&data, it.key, FIELD_TEXT(NULL, &text));

@@ -158,7 +158,7 @@ bool default_requests(const struct default_scope *at, struct mp given, struct bu
     }
     record_list_auto struct record_list below = {0}, of_limits = {0};
     if (whole && limits.count) list_requested_below(whole, given, &below);
-    for (struct mp_iter it = mp_items(limits); mp_iter_next(&it);) {
+    mp_each(it, limits) {
         if (mp_get_str(given, it.key).type != MP_END) continue;
         if (whole && requested_below(whole, given, it.key).given) continue;
         record_list_add_pair(&of_limits, it.key, FIELD_VALUE(NULL, it.value));
@@ -172,7 +172,7 @@ default_fn default_volume_source;
 bool default_volume_source(const struct default_scope *at, struct mp given, struct buf *out)
 {
     (void)given;
-    for (struct mp_iter it = mp_items(at->object); mp_iter_next(&it);)
+    mp_each(it, at->object)
         if (!str_is(it.key, "name")) return false;
     record_write(out, RECORD(FIELD_NONE));
     return true;

@@ -132,7 +132,7 @@ static bool put_union(const struct mp *maps, size_t count, struct buf *out)
 {
     record_list_auto struct record_list pairs = {0};
     for (size_t i = 0; i < count; i++)
-        for (struct mp_iter it = mp_items(maps[i]); mp_iter_next(&it);) {
+        mp_each(it, maps[i]) {
             size_t before = 0;
             while (before < i && mp_get_str(maps[before], it.key).type == MP_END) before++;
             if (before == i) record_list_add_pair(&pairs, it.key, FIELD_VALUE(NULL, it.value));

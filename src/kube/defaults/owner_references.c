@@ -21,7 +21,7 @@ bool owner_references_deduplicate(struct mp list, struct buf *out, struct buf *u
     struct map seen = {0};
     record_list_auto struct record_list kept = {0};
     buf_auto struct buf key = BUF_INIT;
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+    mp_each(it, list) {
         buf_clear(&key);
         put_identity(it.value, &key);
         if (!map_get(&seen, key.data, key.len)) {

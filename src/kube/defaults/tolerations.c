@@ -9,7 +9,7 @@ static const char *const taints[TAINTS] = {"node.kubernetes.io/not-ready",
 
 static bool tolerates_no_execute(struct mp tolerations, const char *key)
 {
-    for (struct mp_iter it = mp_items(tolerations); mp_iter_next(&it);) {
+    mp_each(it, tolerations) {
         struct str k = mp_str(mp_get(it.value, "key"));
         struct str effect = mp_str(mp_get(it.value, "effect"));
         if ((!k.n || str_is(k, key)) && (!effect.n || str_is(effect, "NoExecute"))) return true;

@@ -50,7 +50,7 @@ bool device_candidate_is_possible(struct device_attempt *a, const struct device_
 static bool candidate_measure(struct device_attempt *a, struct device_candidate *c)
 {
     const struct device *d = c->device;
-    for (struct mp_iter it = mp_items(c->option->capacity); mp_iter_next(&it);) {
+    mp_each(it, c->option->capacity) {
         struct mp own = mp_get_str(mp_get(d->spec, "capacity"), it.key);
         a->steps += FIELD_STEPS;
         if (own.type != MP_MAP || device_amount(it.value) > device_amount(mp_get(own, "value")))

@@ -36,7 +36,7 @@ static bool share_round_to_range(struct mp range, struct device_share *share)
 
 static bool share_round_to_values(struct mp values, struct device_share *share)
 {
-    for (struct mp_iter it = mp_items(values); mp_iter_next(&it);) {
+    mp_each(it, values) {
         if (device_amount(it.value) < share->amount) continue;
         *share = share_of(it.value);
         return true;

@@ -48,7 +48,7 @@ static void request_add_option(struct device_demand *d, struct device_request *r
     if (!mp_is(mp_get(spec, "allocationMode"), "All"))
         o->count = count < 1 ? 1 : count > UINT16_MAX ? UINT16_MAX : (uint32_t)count;
     if (!o->class_name.n) demand_reject(d, r->claim, "a request names no DeviceClass");
-    for (struct mp_iter it = mp_items(o->capacity); mp_iter_next(&it);)
+    mp_each(it, o->capacity)
         if (device_amount(it.value) < 0)
             demand_reject(d, r->claim, "a request asks for a negative capacity");
     option_link_constraints(d, r, o);
@@ -105,10 +105,8 @@ static void demand_add_claim(struct device_demand *d, uint32_t claim, struct mp 
     struct mp devices = mp_whole(arena_text(d->memory, bytes), bytes.n);
     d->claims[claim].config = mp_get(devices, "config");
     d->claims[claim].first_request = d->request_count;
-    for (struct mp_iter it = mp_items(mp_get(devices, "constraints")); mp_iter_next(&it);)
-        demand_add_constraint(d, claim, it.value);
-    for (struct mp_iter it = mp_items(mp_get(devices, "requests")); mp_iter_next(&it);)
-        demand_add_request(d, claim, it.value);
+    mp_each(it, mp_get(devices, "constraints")) demand_add_constraint(d, claim, it.value);
+    mp_each(it, mp_get(devices, "requests")) demand_add_request(d, claim, it.value);
     d->claims[claim].end_request = d->request_count;
     demand_measure_claim(d, claim);
 }

@@ -38,8 +38,7 @@ static void writer_read_container(struct claim_writer *w, const struct class_res
         need.count <= 0)
         return;
     unsigned position = 0;
-    for (struct mp_iter it = mp_items(requests); mp_iter_next(&it);)
-        position += str_cmp(it.key, resource->name) < 0;
+    mp_each(it, requests) position += str_cmp(it.key, resource->name) < 0;
     snprintf(need.request, sizeof need.request, "container-%u-request-%u", index, position);
     mem_grow(w->needs, w->need_count, w->need_cap, 4);
     w->needs[w->need_count++] = need;
@@ -123,7 +122,7 @@ void extended_claim_write(struct mp pod_spec, const struct class_resource *resou
         unsigned index = 0;
         w.need_count = 0;
         for (size_t k = 0; k < COUNT_OF(lists); k++)
-            for (struct mp_iter it = mp_items(mp_get(pod_spec, lists[k])); mp_iter_next(&it);)
+            mp_each(it, mp_get(pod_spec, lists[k]))
                 writer_read_container(&w, &resources[i], it.value, index++, k == 0);
         writer_add_resource(&w, resources[i].name);
     }

@@ -115,7 +115,7 @@ void device_inventory_set_rule(struct device_inventory *inv, struct str name, st
 
 static void inventory_count_results(struct device_inventory *inv, struct mp allocation, int sign)
 {
-    for (struct mp_iter it = mp_items(mp_path(allocation, "devices.results")); mp_iter_next(&it);) {
+    mp_each(it, mp_path(allocation, "devices.results")) {
         if (mp_bool(mp_get(it.value, "adminAccess"), false)) continue;
         struct device_pool *pool = inventory_pool(inv, mp_str(mp_get(it.value, "driver")),
                                                   mp_str(mp_get(it.value, "pool")));

@@ -152,7 +152,7 @@ static char *pass_index_names(struct pool_resolution *r, struct device_slice *s)
 static char *draws_link(const struct map *counter_sets, struct device *d)
 {
     struct device_draw *draw = d->draws;
-    for (struct mp_iter of = mp_items(mp_get(d->spec, "consumesCounters")); mp_iter_next(&of);) {
+    mp_each(of, mp_get(d->spec, "consumesCounters")) {
         struct str name = mp_str(mp_get(of.value, "counterSet"));
         const struct device_counters *set = map_get(counter_sets, str_not_null(name.p), name.n);
         for (struct mp_iter it = mp_items(mp_get(of.value, "counters")); mp_iter_next(&it);
@@ -213,7 +213,7 @@ static struct device_use *pool_count_use(struct device_pool *pool, struct str na
         map_put(&pool->uses, use->name, name.n, use);
     }
     *(is_share ? &use->shares : &use->exclusive) += sign;
-    for (struct mp_iter it = mp_items(mp_get(result, "consumedCapacity")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(result, "consumedCapacity")) {
         int64_t amount = device_amount(it.value);
         if (amount > 0) use_consume(use, it.key, sign * amount);
     }

@@ -84,7 +84,7 @@ static void result_add_config(const struct claim_result *r, struct record_list *
 {
     for (const struct device_request *q = r->requests; q < r->requests_end; q++)
         config_add_class(r, q, out);
-    for (struct mp_iter it = mp_items(r->config); mp_iter_next(&it);) {
+    mp_each(it, r->config) {
         struct mp names = mp_get(it.value, "requests");
         bool applies = !mp_items(names).left;
         for (const struct device_request *q = r->requests; q < r->requests_end && !applies; q++)
@@ -119,7 +119,7 @@ static void term_add_merged(const struct claim_result *r, const char *field,
     struct map seen = {0};
     for (uint32_t i = 0; i < r->pick_count; i++) {
         struct mp term = mp_at(selector_terms(r->picks[i]->device), 0);
-        for (struct mp_iter it = mp_items(mp_get(term, field)); mp_iter_next(&it);)
+        mp_each(it, mp_get(term, field))
             if (!map_put(&seen, it.value.raw.p, it.value.raw.n, &seen))
                 record_list_add(out, FIELD_VALUE(NULL, it.value));
     }

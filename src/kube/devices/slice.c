@@ -49,7 +49,7 @@ static void slice_add_device(struct device_slice *s, struct mp spec)
     s->has_binding_conditions |= mp_items(mp_get(spec, "bindingConditions")).left > 0;
     d->shape = shape_of(d);
     if (d->is_shared) d->capacities = counters_compile(s->memory, mp_get(spec, "capacity"));
-    for (struct mp_iter it = mp_items(mp_get(spec, "consumesCounters")); mp_iter_next(&it);)
+    mp_each(it, mp_get(spec, "consumesCounters"))
         d->draw_count += mp_items(mp_get(it.value, "counters")).left;
     d->draws = arena_array(s->memory, struct device_draw, d->draw_count);
     if (d->node) return;

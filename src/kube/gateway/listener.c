@@ -16,7 +16,7 @@ enum gateway_protocol gateway_listener_protocol(struct mp listener)
 
 void gateway_ports_add(unsigned char ports[GATEWAY_PORTS], struct mp gateway_spec)
 {
-    for (struct mp_iter it = mp_items(mp_get(gateway_spec, "listeners")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(gateway_spec, "listeners")) {
         int64_t port = mp_i64(mp_get(it.value, "port"), 0);
         if (port > 0 && port < GATEWAY_PORTS && ports[port] == PORT_UNUSED)
             ports[port] = (unsigned char)gateway_listener_protocol(it.value);
@@ -99,7 +99,7 @@ static struct gateway_fault check_refs(const struct gateway_lookup *f, struct st
     struct mp certificates = mp_path(l->spec, "tls.certificateRefs");
     bool known = gateway_listener_protocol(l->spec) != PORT_UNUSED;
     l->takes_routes = known && !kinds.count;
-    for (struct mp_iter it = mp_items(kinds); mp_iter_next(&it);) {
+    mp_each(it, kinds) {
         struct mp group = mp_get(it.value, "group"), kind = mp_get(it.value, "kind");
         if ((group.type == MP_END || mp_is(group, GATEWAY_GROUP)) && mp_is(kind, "HTTPRoute"))
             l->takes_routes = known;

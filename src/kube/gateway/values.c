@@ -30,7 +30,7 @@ static bool is_line(struct str text)
  * API are not silently ignored. */
 static struct gateway_fault check_fields(struct mp map, const char *known)
 {
-    for (struct mp_iter it = mp_items(map); mp_iter_next(&it);) {
+    mp_each(it, map) {
         struct str rest = str_of(known), word;
         bool found = false;
         while (!found && str_split(&rest, ' ', &word)) found = str_eq(word, it.key);
@@ -41,7 +41,7 @@ static struct gateway_fault check_fields(struct mp map, const char *known)
 
 static struct gateway_fault check_pairs(struct mp pairs)
 {
-    for (struct mp_iter it = mp_items(pairs); mp_iter_next(&it);) {
+    mp_each(it, pairs) {
         struct str name = mp_str(mp_get(it.value, "name"));
         if (mp_is(mp_get(it.value, "type"), "RegularExpression"))
             return UNSUPPORTED("regular expressions are not supported, for", name);
@@ -87,7 +87,7 @@ static struct gateway_fault check_modifier(struct mp modifier)
 /* Returns whether no match is an exact path. A filter can replace a path prefix only if the rule matches by prefix. */
 static bool has_prefixes(struct mp matches)
 {
-    for (struct mp_iter it = mp_items(matches); mp_iter_next(&it);)
+    mp_each(it, matches)
         if (mp_is(mp_path(it.value, "path.type"), "Exact")) return false;
     return true;
 }
@@ -129,8 +129,7 @@ static struct gateway_fault check_filter(struct mp filter, struct mp matches)
 static unsigned count_of(struct mp filters, struct str type)
 {
     unsigned n = 0;
-    for (struct mp_iter it = mp_items(filters); mp_iter_next(&it);)
-        n += str_eq(mp_str(mp_get(it.value, "type")), type);
+    mp_each(it, filters) n += str_eq(mp_str(mp_get(it.value, "type")), type);
     return n;
 }
 

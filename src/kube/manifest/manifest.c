@@ -17,15 +17,14 @@ struct api_type api_type_of_kind(const struct kind *kind)
 
 struct mp object_controller(struct mp object)
 {
-    for (struct mp_iter it = mp_items(mp_path(object, "metadata.ownerReferences"));
-         mp_iter_next(&it);)
+    mp_each(it, mp_path(object, "metadata.ownerReferences"))
         if (mp_bool(mp_get(it.value, "controller"), false)) return it.value;
     return (struct mp){0};
 }
 
 bool manifest_job_is_finished(struct mp job)
 {
-    for (struct mp_iter it = mp_items(mp_path(job, "status.conditions")); mp_iter_next(&it);) {
+    mp_each(it, mp_path(job, "status.conditions")) {
         struct mp type = mp_get(it.value, "type");
         if ((mp_is(type, "Complete") || mp_is(type, "Failed")) &&
             mp_is(mp_get(it.value, "status"), "True"))

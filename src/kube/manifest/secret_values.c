@@ -56,7 +56,7 @@ static void put_hidden_map(struct mp map, bool is_annotations, struct buf *out)
 {
     if (map.type != MP_MAP) return;
     record_list_auto struct record_list pairs = {0};
-    for (struct mp_iter it = mp_items(map); mp_iter_next(&it);)
+    mp_each(it, map)
         record_list_add_pair(&pairs, it.key,
                              is_annotations && secret_values_is_harmless_annotation(it.key)
                                  ? FIELD_VALUE(NULL, it.value)
@@ -85,7 +85,7 @@ void secret_values_blank(struct mp secret, struct buf *out)
 {
     buf_auto struct buf hidden = BUF_INIT;
     record_list_auto struct record_list data = {0};
-    for (struct mp_iter it = mp_items(mp_get(secret, "data")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(secret, "data")) {
         buf_auto struct buf bytes = BUF_INIT, text = BUF_INIT;
         if (base64_decode(mp_str(it.value), &bytes) && bytes.len) {
             memset(bytes.data, '*', bytes.len);

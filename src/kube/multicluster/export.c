@@ -51,7 +51,7 @@ static bool add_checked_port(struct record_list *ports, struct mp port)
 
 static int check_spec_ports(struct mp given, struct record_list *ports, struct error *err)
 {
-    for (struct mp_iter it = mp_items(given); mp_iter_next(&it);) {
+    mp_each(it, given) {
         if (ports->count == CLUSTERSET_PORTS_MAX)
             return error_set(err, E_INVALID, "an exported Service may have at most %d ports",
                              CLUSTERSET_PORTS_MAX);
@@ -70,7 +70,7 @@ static int check_metadata(struct mp given, bool are_labels, struct record_list *
     if (given.type != MP_MAP) return 0;
     if (given.count > METADATA_KEYS_MAX)
         return error_set(err, E_INVALID, "%s may have at most %d keys", field, METADATA_KEYS_MAX);
-    for (struct mp_iter it = mp_items(given); mp_iter_next(&it);) {
+    mp_each(it, given) {
         bool is_repeated = mp_get_str(given, it.key).raw.p != it.value.raw.p;
         if (is_repeated || name_check_qualified(it.key))
             return error_set(err, E_INVALID, "%s has a key that is not a valid label key", field);

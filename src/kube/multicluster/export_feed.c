@@ -112,8 +112,7 @@ struct export_entry *export_entries_of(const struct doc *table, size_t *count)
     struct mp exports = mp_get(doc_root(table), "exports");
     struct export_entry *entries = mem_zalloc((exports.count + 1) * sizeof *entries);
     *count = 0;
-    for (struct mp_iter it = mp_items(exports); mp_iter_next(&it);)
-        entries[(*count)++] = entry_of(it.value);
+    mp_each(it, exports) entries[(*count)++] = entry_of(it.value);
     return entries;
 }
 
@@ -151,7 +150,7 @@ static int apply_slices(struct mp given, struct mp known, struct feed_usage *usa
     struct mp_iter old = mp_items(known);
     bool has_old = mp_iter_next(&old);
     struct str last = {0};
-    for (struct mp_iter it = mp_items(given); mp_iter_next(&it);) {
+    mp_each(it, given) {
         struct str name = mp_str(mp_get(it.value, "name"));
         buf_auto struct buf body = BUF_INIT;
         int order = -1;
@@ -202,7 +201,7 @@ static int apply_exports(struct mp given, const struct doc *known, struct record
     mem_auto struct export_entry *entries = export_entries_of(known, &count);
     struct export_entry last = {0};
     struct feed_usage usage = {0};
-    for (struct mp_iter it = mp_items(given); mp_iter_next(&it);) {
+    mp_each(it, given) {
         struct export_entry e = entry_of(it.value);
         if (name_check_dns_label(e.ns) || name_check_dns_label(e.name) ||
             entry_compare(&last, &e) >= 0)

@@ -85,7 +85,7 @@ void merged_import_put_slice_ports(const struct merged_import *m, struct mp spec
     for (struct mp_iter it = mp_items(mp_get(slice, "ports"));
          targets.count < COUNT_OF(targets.at) && mp_iter_next(&it);)
         targets.at[targets.count++] = union_port_of(it.value);
-    for (struct mp_iter it = mp_items(mp_read_buf(&m->ports)); mp_iter_next(&it);) {
+    mp_each(it, mp_read_buf(&m->ports)) {
         const struct union_port port = union_port_of(it.value), *target = NULL;
         for (unsigned i = 0; i < own.count; i++)
             if (same_number(&own.at[i], &port)) target = union_find_name(&targets, own.at[i].name);
@@ -107,7 +107,7 @@ static bool same_value(struct mp a, struct mp b)
 /* The order of ports and of IP families has no effect on the other clusters. */
 static bool same_items(struct mp a, struct mp b)
 {
-    for (struct mp_iter x = mp_items(a); mp_iter_next(&x);) {
+    mp_each(x, a) {
         bool is_found = false;
         for (struct mp_iter y = mp_items(b); !is_found && mp_iter_next(&y);)
             is_found = str_eq(x.value.raw, y.value.raw);
@@ -227,7 +227,7 @@ size_t import_ranges_put_endpoints(const struct import_ranges *ranges, struct mp
         .count = 7};
     record_list_auto struct record_list kept = {0};
     struct mp endpoints = mp_get(slice, "endpoints");
-    for (struct mp_iter it = mp_items(endpoints); mp_iter_next(&it);) {
+    mp_each(it, endpoints) {
         struct ip ip;
         if (ip_parse(mp_str(mp_at(mp_get(it.value, "addresses"), 0)), &ip) &&
             import_ranges_contain(ranges, ip) && !import_ranges_contain(&special, ip))

@@ -49,7 +49,7 @@ struct ip *network_ips_read(struct mp list, unsigned *count)
     *count = 0;
     if (list.type != MP_ARRAY || !list.count) return NULL;
     struct ip *ips = mem_zalloc(list.count * sizeof *ips);
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
+    mp_each(it, list)
         if (ip_parse(mp_str(it.value), &ips[*count])) ++*count;
     return ips;
 }
@@ -59,7 +59,7 @@ struct ip_range *network_ranges_read(struct mp list, unsigned *count)
     *count = 0;
     if (list.type != MP_ARRAY || !list.count) return NULL;
     struct ip_range *ranges = mem_zalloc(list.count * sizeof *ranges);
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
+    mp_each(it, list)
         if (ip_range_parse(mp_str(it.value), &ranges[*count])) ++*count;
     return ranges;
 }

@@ -18,7 +18,7 @@
  * lives as long as `list`. */
 static struct mp texts_of(struct mp items, const char *field, struct record_list *list)
 {
-    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);)
+    mp_each(it, items)
         record_list_add(list, FIELD_TEXT(NULL, field ? mp_get(it.value, field) : it.value));
     return record_list_end(list);
 }
@@ -49,7 +49,7 @@ static bool node_may_announce(const struct object *o)
 static void put_node(const struct object *o, struct buf *out)
 {
     record_list_auto struct record_list addresses = {0}, ranges = {0};
-    for (struct mp_iter it = mp_items(status_path(o->status, "addresses")); mp_iter_next(&it);) {
+    mp_each(it, status_path(o->status, "addresses")) {
         struct mp type = mp_get(it.value, "type");
         if (mp_is(type, "InternalIP") || mp_is(type, "ExternalIP"))
             record_list_add(&addresses, FIELD_TEXT(NULL, mp_get(it.value, "address")));
@@ -153,7 +153,7 @@ static void put_service(const struct object *o, struct buf *out)
     record_list_auto struct record_list ports = {0};
     bool announced = status_condition_is_true(o->status, LOAD_BALANCER_CONDITION);
     put_service_spec(o, announced, &spec);
-    for (struct mp_iter it = mp_items(doc_path(o->body, "spec.ports")); mp_iter_next(&it);) {
+    mp_each(it, doc_path(o->body, "spec.ports")) {
         struct network_port port = port_of(it.value, "port");
         port.node_port = (uint16_t)mp_i64(mp_get(it.value, "nodePort"), 0);
         port.h2c = mp_is(mp_get(it.value, "appProtocol"), "kubernetes.io/h2c");
@@ -217,11 +217,11 @@ static void put_slice(const struct object *o, struct buf *out)
     record_list_auto struct record_list ports = {0}, records = {0};
     uint8_t ip_size = mp_is(doc_path(o->body, "addressType"), "IPv6") ? 16 : 4;
     uint32_t count = 0;
-    for (struct mp_iter it = mp_items(doc_path(o->body, "ports")); mp_iter_next(&it);) {
+    mp_each(it, doc_path(o->body, "ports")) {
         struct network_port port = port_of(it.value, "port");
         record_list_add(&ports, FIELD_STRUCT(NULL, &network_port_layout, &port));
     }
-    for (struct mp_iter it = mp_items(doc_path(o->body, "endpoints")); mp_iter_next(&it);) {
+    mp_each(it, doc_path(o->body, "endpoints")) {
         struct ip ip;
         struct str address = mp_str(mp_at(mp_get(it.value, "addresses"), 0));
         if (!ip_parse(address, &ip) || ip.size != ip_size) continue;
@@ -255,8 +255,8 @@ static void put_slice(const struct object *o, struct buf *out)
 
 static void add_named_ports(struct record_list *ports, struct mp containers)
 {
-    for (struct mp_iter c = mp_items(containers); mp_iter_next(&c);)
-        for (struct mp_iter p = mp_items(mp_get(c.value, "ports")); mp_iter_next(&p);) {
+    mp_each(c, containers)
+        mp_each(p, mp_get(c.value, "ports")) {
             struct network_port port = port_of(p.value, "containerPort");
             if (port.name.n)
                 record_list_add(ports, FIELD_STRUCT(NULL, &network_port_layout, &port));

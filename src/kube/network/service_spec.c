@@ -42,8 +42,7 @@ enum { SPEC_FIELDS = COUNT_OF(spec_fields) };
 /* Users may write spaces around a CIDR range. They are trimmed here because nodes do not expect them. */
 static struct mp spec_trim_ranges(struct mp given, struct record_list *trimmed)
 {
-    for (struct mp_iter it = mp_items(given); mp_iter_next(&it);)
-        record_list_add(trimmed, FIELD_TEXT(NULL, text_trim(mp_str(it.value))));
+    mp_each(it, given) record_list_add(trimmed, FIELD_TEXT(NULL, text_trim(mp_str(it.value))));
     return record_list_end(trimmed);
 }
 

@@ -138,7 +138,7 @@ static void custom_require(struct spec *s, unsigned *count, struct mp name)
 
 static bool custom_names(struct mp list, const char *name)
 {
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
+    mp_each(it, list)
         if (mp_is(it.value, name)) return true;
     return false;
 }
@@ -154,7 +154,7 @@ static void custom_put_required(struct spec *s, struct mp schema, bool embedded)
     unsigned count = 0;
     lookup_auto struct lookup by_name =
         lookup_map(!s->v3 && names.count ? properties : (struct mp){0});
-    for (struct mp_iter it = mp_items(names); mp_iter_next(&it);) {
+    mp_each(it, names) {
         struct mp property = lookup_value(&by_name, mp_str(it.value));
         if (s->v3 || !mp_bool(mp_get(property, "nullable"), false))
             custom_require(s, &count, it.value);
@@ -173,7 +173,7 @@ static void custom_put_properties(struct spec *s, struct mp properties, bool ide
 {
     spec_key(s, "properties");
     spec_map(s);
-    for (struct mp_iter it = mp_items(properties); mp_iter_next(&it);) {
+    mp_each(it, properties) {
         if (identity && custom_is_identity(it.key)) continue;
         spec_key_str(s, it.key);
         custom_put_schema(s, it.value, NULL);
@@ -201,7 +201,7 @@ static void custom_put_schema(struct spec *s, struct mp schema, const struct ope
     spec_map(s);
     if ((root || embedded) && mp_get(schema, "properties").type != MP_MAP)
         custom_put_properties(s, (struct mp){0}, true);
-    for (struct mp_iter it = mp_items(schema); mp_iter_next(&it);) {
+    mp_each(it, schema) {
         if (str_is(it.key, "required") || (!s->v3 && custom_is_left_out(schema, it.key))) continue;
         if (str_is(it.key, "properties"))
             custom_put_properties(s, it.value, root || embedded);

@@ -8,7 +8,7 @@ static uint32_t put_new(struct mp pairs, const char *prefix, struct map *names, 
 {
     uint32_t count = 0;
     if (pairs.type != MP_MAP) return 0;
-    for (struct mp_iter it = mp_items(pairs); mp_iter_next(&it);) {
+    mp_each(it, pairs) {
         if (it.value.type != MP_MAP || !str_starts(it.key, prefix) ||
             map_put(names, it.key.p, it.key.n, names))
             continue;
@@ -35,7 +35,7 @@ static void put_merged(struct str key, struct mp own, const struct mp *others, s
 void openapi_merge(struct mp own, const struct mp *others, size_t count, struct buf *out)
 {
     mp_put_map(out, own.count);
-    for (struct mp_iter it = mp_items(own); mp_iter_next(&it);) {
+    mp_each(it, own) {
         mp_put_str(out, it.key);
         if (str_is(it.key, "paths") || str_is(it.key, "definitions") ||
             str_is(it.key, "parameters"))
@@ -71,7 +71,7 @@ static void put_schema(struct mp v, struct buf *out)
         return;
     }
     (v.type == MP_MAP ? mp_put_map : mp_put_array)(out, v.count);
-    for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) {
+    mp_each(it, v) {
         if (v.type == MP_MAP) mp_put_str(out, it.key);
         put_schema(it.value, out);
     }
@@ -81,7 +81,7 @@ static void put_query_parameters(struct mp list, struct mp shared, struct buf *o
 {
     uint32_t count = 0;
     size_t mark = mp_begin(out);
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+    mp_each(it, list) {
         struct str name = referred(mp_get(it.value, "$ref"), "#/parameters/");
         struct mp one = name.p ? mp_get_str(shared, name) : it.value;
         if (!mp_is(mp_get(one, "in"), "query") || mp_get(one, "name").type != MP_STR) continue;
@@ -103,7 +103,7 @@ static void put_operation(struct mp operation, struct mp shared, struct buf *out
     put_query_parameters(mp_get(operation, "parameters"), shared, out);
     mp_put_z(out, "responses");
     mp_put_map(out, 0);
-    for (struct mp_iter it = mp_items(operation); mp_iter_next(&it);) {
+    mp_each(it, operation) {
         if (!str_starts(it.key, "x-") && !str_is(it.key, "operationId") &&
             !str_is(it.key, "description"))
             continue;
@@ -118,7 +118,7 @@ static void put_path(struct mp path, struct mp shared, struct buf *out)
 {
     uint32_t pairs = 0;
     size_t mark = mp_begin(out);
-    for (struct mp_iter it = mp_items(path); mp_iter_next(&it);) {
+    mp_each(it, path) {
         if (it.value.type != MP_MAP) continue;
         mp_put_str(out, it.key);
         put_operation(it.value, shared, out);
@@ -145,7 +145,7 @@ void openapi_v3_from_v2(struct mp v2, const char *prefix, struct buf *out)
     put_or_empty(mp_get(v2, "info"), out);
     mp_put_z(out, "paths");
     size_t mark = mp_begin(out);
-    for (struct mp_iter it = mp_items(mp_get(v2, "paths")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(v2, "paths")) {
         if (it.value.type != MP_MAP || !str_starts(it.key, prefix)) continue;
         mp_put_str(out, it.key);
         put_path(it.value, mp_get(v2, "parameters"), out);

@@ -31,7 +31,7 @@ static void message_put_in(unsigned number, unsigned wrap, const struct message_
 static void named_put(const struct message_field *f, struct mp map, struct buf *out)
 {
     size_t whole = wire_begin(out, f->number);
-    for (struct mp_iter it = mp_items(map); mp_iter_next(&it);) {
+    mp_each(it, map) {
         size_t pair = wire_begin(out, f->entry);
         wire_put_text(out, 1, it.key);
         message_put_in(2, f->inner, f->of, it.value, out);
@@ -44,8 +44,7 @@ static void texts_put(unsigned number, struct mp value, struct buf *out)
 {
     if (value.type == MP_STR) wire_put_text(out, number, value.s);
     if (value.type != MP_ARRAY) return;
-    for (struct mp_iter it = mp_items(value); mp_iter_next(&it);)
-        wire_put_text(out, number, mp_str(it.value));
+    mp_each(it, value) wire_put_text(out, number, mp_str(it.value));
 }
 
 static void field_put_texts(const struct message_field *f, struct mp value, struct buf *out)
@@ -98,15 +97,13 @@ static void field_put(const struct message_field *f, struct mp value, struct buf
         any_put(f->number, value, out);
         break;
     case FORM_ANYS:
-        for (struct mp_iter it = mp_items(value); mp_iter_next(&it);)
-            any_put(f->number, it.value, out);
+        mp_each(it, value) any_put(f->number, it.value, out);
         break;
     case FORM_MESSAGE:
         message_put_in(f->number, f->wrap, f->of, value, out);
         break;
     case FORM_MESSAGES:
-        for (struct mp_iter it = mp_items(value); mp_iter_next(&it);)
-            message_put_in(f->number, f->wrap, f->of, it.value, out);
+        mp_each(it, value) message_put_in(f->number, f->wrap, f->of, it.value, out);
         break;
     case FORM_NAMED:
         named_put(f, value, out);
@@ -149,7 +146,7 @@ static void message_put(const struct message_type *t, struct mp value, struct bu
         message_put_chosen(t, value, out);
         return;
     }
-    for (struct mp_iter it = mp_items(value); mp_iter_next(&it);) {
+    mp_each(it, value) {
         const struct message_field *f = message_find_field(t, it.key);
         if (f)
             field_put(f, it.value, out);

@@ -92,7 +92,7 @@ static int merge_read_patch(struct merge *m, struct lookup *deleted)
     struct mp patch = m->list->patch;
     m->patches = mem_alloc((patch.count + 1) * sizeof *m->patches);
     m->next = mem_alloc((patch.count + 1) * sizeof *m->next);
-    for (struct mp_iter it = mp_items(patch); mp_iter_next(&it);) {
+    mp_each(it, patch) {
         enum directive directive = DIRECTIVE_NONE;
         int rc = strategic_directive(it.value, &directive, m->err);
         if (rc) return rc;
@@ -112,15 +112,14 @@ static int merge_read_patch(struct merge *m, struct lookup *deleted)
         int rc = merge_check_key(m, m->patches[i]);
         if (rc) return rc;
     }
-    for (struct mp_iter it = mp_items(m->list->deleted); mp_iter_next(&it);)
-        lookup_add(deleted, it.value.raw, it.value);
+    mp_each(it, m->list->deleted) lookup_add(deleted, it.value.raw, it.value);
     return 0;
 }
 
 static void merge_read_target(struct merge *m, const struct lookup *deleted)
 {
     if (m->is_new) return;
-    for (struct mp_iter it = mp_items(m->list->target); mp_iter_next(&it);) {
+    mp_each(it, m->list->target) {
         struct str key = merge_key_of(m, it.value);
         bool again = !m->merge_key && lookup_find(&m->known, key) != LOOKUP_NONE;
         if (!again && lookup_find(deleted, key) == LOOKUP_NONE) merge_add_item(m, key, it.value);
@@ -168,8 +167,7 @@ static int merge_check_order(const struct merge *m)
 static int merge_read_order(struct merge *m)
 {
     if (m->list->order.type == MP_ARRAY) {
-        for (struct mp_iter it = mp_items(m->list->order); mp_iter_next(&it);)
-            lookup_add(&m->order, merge_key_of(m, it.value), it.value);
+        mp_each(it, m->list->order) lookup_add(&m->order, merge_key_of(m, it.value), it.value);
         int rc = merge_check_order(m);
         if (rc) return rc;
     } else {

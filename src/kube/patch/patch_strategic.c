@@ -42,8 +42,7 @@ static int strategic_read_retained(struct map_patch *m)
     struct mp list = lookup_get(&m->changes, "$retainKeys");
     if (list.type == MP_END) return 0;
     m->any_retained = true;
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
-        lookup_add(&m->retained, mp_str(it.value), it.value);
+    mp_each(it, list) lookup_add(&m->retained, mp_str(it.value), it.value);
     for (uint32_t i = 0; i < m->changes.count; i++) {
         const struct lookup_member *change = &m->changes.items[i];
         if (change->value.type == MP_NIL || strategic_is_directive(change->key)) continue;

@@ -35,8 +35,7 @@ void node_open(struct node *n)
 {
     if (n->open || (n->type != MP_ARRAY && n->type != MP_MAP)) return;
     n->open = true;
-    for (struct mp_iter it = mp_items(mp_whole(n->raw.p, n->raw.n)); mp_iter_next(&it);)
-        node_link(n, n->count, it.key, node_new(it.value));
+    mp_each(it, mp_whole(n->raw.p, n->raw.n)) node_link(n, n->count, it.key, node_new(it.value));
 }
 
 int64_t node_find(struct node *map, struct str key)

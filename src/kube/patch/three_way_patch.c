@@ -21,7 +21,7 @@ static struct mp three_way_partner(const struct field *f, struct mp own, struct 
     unsigned earlier = 0;
     for (struct mp_iter it = mp_items(own); mp_iter_next(&it) && it.value.raw.p != element.raw.p;)
         earlier += mp_same(three_way_key(f, it.value), key);
-    for (struct mp_iter it = mp_items(other); mp_iter_next(&it);)
+    mp_each(it, other)
         if (mp_same(three_way_key(f, it.value), key) && !earlier--) return it.value;
     return (struct mp){0};
 }
@@ -32,7 +32,7 @@ static void three_way_list(const struct field *f, struct patch_versions v,
     record_list_auto struct record_list items = {0}, removed = {0}, order = {0};
     const char *last = v.live.raw.p;
     bool is_reordered = false;
-    for (struct mp_iter it = mp_items(v.wanted); mp_iter_next(&it);) {
+    mp_each(it, v.wanted) {
         record_list_auto struct record_list changed = {0};
         struct patch_versions element = {three_way_partner(f, v.wanted, it.value, v.applied),
                                          it.value,
@@ -47,7 +47,7 @@ static void three_way_list(const struct field *f, struct patch_versions v,
             record_list_add(&items,
                             RECORD(FIELD_COPY(f->merge_key, it.value), FIELD_PAIRS(&changed)));
     }
-    for (struct mp_iter it = mp_items(v.applied); mp_iter_next(&it);) {
+    mp_each(it, v.applied) {
         if (three_way_partner(f, v.applied, it.value, v.wanted).type != MP_END) continue;
         if (f->merge_key)
             record_list_add(
@@ -104,7 +104,7 @@ static struct mp three_way_owned_element(struct mp list, struct str step)
     buf_auto struct buf packed = BUF_INIT;
     if (json_parse(step.p, step.n, &packed, NULL)) return (struct mp){0};
     struct mp keys = mp_read_buf(&packed);
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+    mp_each(it, list) {
         bool fits = keys.type == MP_MAP || mp_same(keys, it.value);
         for (struct mp_iter k = mp_items(keys); fits && k.map && mp_iter_next(&k);)
             fits = mp_same(k.value, mp_get_str(it.value, k.key));

@@ -37,7 +37,7 @@ static void encode_int_or_string(struct mp v, struct buf *out)
 static void encode_any_list(unsigned number, const struct type *schema, struct mp list,
                             struct buf *out)
 {
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
+    mp_each(it, list)
         if (it.value.type == MP_STR)
             wire_put_text(out, number, it.value.s);
         else
@@ -114,7 +114,7 @@ static void encode_field(const struct field *f, struct mp v, struct buf *out)
         encode_value(f->proto_number, f, v, out);
         return;
     }
-    for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) {
+    mp_each(it, v) {
         if (f->shape == SHAPE_LIST) {
             encode_value(f->proto_number, f, it.value, out);
             continue;
@@ -179,7 +179,7 @@ static void encode_object(const struct type *type, struct mp doc, struct buf *ou
 static void encode_list(const struct type *type, struct mp doc, struct buf *out)
 {
     encode_inside(1, type_by_name("apis.meta.v1.ListMeta"), mp_get(doc, "metadata"), out);
-    for (struct mp_iter it = mp_items(mp_get(doc, "items")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(doc, "items")) {
         size_t mark = wire_begin(out, 2);
         encode_object(type, it.value, out);
         wire_end(out, mark);

@@ -13,7 +13,7 @@ static void digests_put_map(struct digest_walk *w, struct mp wanted, struct mp r
 {
     record_list_auto struct record_list pairs = {0};
     bool are_annotations = wanted.raw.p == w->annotations.raw.p;
-    for (struct mp_iter it = mp_items(wanted); mp_iter_next(&it);) {
+    mp_each(it, wanted) {
         buf_auto struct buf inner = BUF_INIT;
         struct mp value = it.value, known = mp_get_str(recorded, it.key);
         bool has_digest = secret_digest_is_in(value.raw);

@@ -89,7 +89,7 @@ static void set_owners(struct buf *out, owner_uid_fn *owner, void *ctx)
     record_list_auto struct record_list list = {0};
     struct mp owners = mp_path(mp_read_buf(out), "metadata.ownerReferences");
     if (owners.type != MP_ARRAY) return;
-    for (struct mp_iter it = mp_items(owners); mp_iter_next(&it);) {
+    mp_each(it, owners) {
         const char *now = owner ? owner(ctx, mp_str(mp_get(it.value, "uid"))) : NULL;
         if (now) record_list_add(&list, FIELD_EDIT(NULL, it.value, FIELD_TEXT("uid", now)));
     }
@@ -109,7 +109,7 @@ static void drop_allocation_finalizer(struct buf *out)
 {
     record_list_auto struct record_list others = {0};
     struct mp all = mp_path(mp_read_buf(out), "metadata.finalizers");
-    for (struct mp_iter it = mp_items(all); mp_iter_next(&it);)
+    mp_each(it, all)
         if (!mp_is(it.value, RESOURCE_CLAIM_FINALIZER))
             record_list_add(&others, FIELD_VALUE(NULL, it.value));
     manifest_set(out, "metadata.finalizers",
@@ -134,7 +134,7 @@ static void untie(const struct api_type *t, struct buf *out)
 static void list_account_secrets(struct mp account, bool tokens, struct record_list *out)
 {
     struct str name = mp_str(mp_path(account, "metadata.name"));
-    for (struct mp_iter it = mp_items(mp_get(account, "secrets")); mp_iter_next(&it);)
+    mp_each(it, mp_get(account, "secrets"))
         if (manifest_is_token_name(mp_str(mp_get(it.value, "name")), name) == tokens)
             record_list_add(out, FIELD_EDIT(NULL, it.value, FIELD_REMOVED("uid")));
 }
@@ -189,7 +189,7 @@ static void keep_generated(const struct api_type *t, struct mp past, struct mp l
 /* The scheduler is no field manager, so a node name with an owner was chosen by the user. */
 bool recreate_keeps_node(struct mp managed_fields)
 {
-    for (struct mp_iter it = mp_items(managed_fields); mp_iter_next(&it);)
+    mp_each(it, managed_fields)
         if (mp_path(it.value, "fieldsV1.f:spec.f:nodeName").type == MP_MAP) return true;
     return false;
 }

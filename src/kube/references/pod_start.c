@@ -60,7 +60,7 @@ static void check_reference(void *ctx, const struct named_reference *r)
         return;
     if (body.type == MP_END) report_missing(c, kind, r->name, STR(""));
     if (key.n && !may_have_key(body, "data", key)) report_missing(c, kind, r->name, key);
-    for (struct mp_iter it = mp_items(mp_get(r->source, "items")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(r->source, "items")) {
         key = mp_str(mp_get(it.value, "key"));
         if (!may_have_key(body, "data", key) && !may_have_key(body, "binaryData", key))
             report_missing(c, kind, r->name, key);
@@ -70,7 +70,7 @@ static void check_reference(void *ctx, const struct named_reference *r)
 /* The downward API can name the resources of another container, and validation does not check that it exists. */
 static void check_container_names(struct start_check *c, struct mp list, const char *path)
 {
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+    mp_each(it, list) {
         struct str name = mp_str(mp_get(mp_path(it.value, path), "containerName"));
         if (name.n && named_container(c->spec, name).type == MP_END && begin_obstacle(c))
             buf_printf(&c->out->message, "container %.*s not found", STR_ARGS(name));
@@ -79,12 +79,12 @@ static void check_container_names(struct start_check *c, struct mp list, const c
 
 static void check_mounts(struct start_check *c)
 {
-    for (struct mp_iter it = mp_items(mp_get(c->container, "volumeMounts")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(c->container, "volumeMounts")) {
         c->volume = mp_str(mp_get(it.value, "name"));
         struct mp volume = named_item(mp_get(c->spec, "volumes"), c->volume);
         references_in_volume(volume, check_reference, c);
         check_container_names(c, mp_path(volume, "downwardAPI.items"), "resourceFieldRef");
-        for (struct mp_iter s = mp_items(mp_path(volume, "projected.sources")); mp_iter_next(&s);)
+        mp_each(s, mp_path(volume, "projected.sources"))
             check_container_names(c, mp_path(s.value, "downwardAPI.items"), "resourceFieldRef");
     }
     c->volume = STR("");
@@ -106,11 +106,11 @@ bool pod_start_next_variable(struct str *text, struct str *name)
 static bool may_have_value(struct start_check *c, struct str name)
 {
     struct mp entry = {0}; /* A later variable replaces an earlier one. */
-    for (struct mp_iter it = mp_items(mp_get(c->container, "env")); mp_iter_next(&it);)
+    mp_each(it, mp_get(c->container, "env"))
         if (str_eq(mp_str(mp_get(it.value, "name")), name)) entry = it.value;
     if (entry.type == MP_MAP)
         return mp_str(mp_get(entry, "value")).n || mp_get(entry, "valueFrom").type == MP_MAP;
-    for (struct mp_iter it = mp_items(mp_get(c->container, "envFrom")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(c->container, "envFrom")) {
         struct str prefix = mp_str(mp_get(it.value, "prefix")),
                    secret = mp_str(mp_path(it.value, "secretRef.name")),
                    source = secret.n ? secret : mp_str(mp_path(it.value, "configMapRef.name"));
@@ -136,7 +136,7 @@ static void check_container(struct start_check *c)
     c->use = REFERENCE_ENV;
     references_in_container(c->container, check_reference, c);
     check_container_names(c, mp_get(c->container, "env"), "valueFrom.resourceFieldRef");
-    for (struct mp_iter it = mp_items(mp_get(c->container, "volumeMounts")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(c->container, "volumeMounts")) {
         struct str text = mp_str(mp_get(it.value, "subPathExpr")), name;
         while (pod_start_next_variable(&text, &name))
             if (!may_have_value(c, name) && begin_obstacle(c))
@@ -149,7 +149,7 @@ static void check_container(struct start_check *c)
 
 static void check_each(struct start_check *c, const char *list, void (*check)(struct start_check *))
 {
-    for (struct mp_iter it = mp_items(mp_get(c->spec, list)); mp_iter_next(&it);) {
+    mp_each(it, mp_get(c->spec, list)) {
         c->container = it.value;
         check(c);
     }

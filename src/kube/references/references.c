@@ -184,8 +184,7 @@ static void rules_apply(const struct reference_rule *rules, struct mp value, str
         if (at.type != MP_ARRAY)
             rule_apply(rule, at, entry, fn, ctx);
         else
-            for (struct mp_iter it = mp_items(at); mp_iter_next(&it);)
-                rule_apply(rule, it.value, it.value, fn, ctx);
+            mp_each(it, at) rule_apply(rule, it.value, it.value, fn, ctx);
     }
 }
 

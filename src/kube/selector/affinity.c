@@ -3,7 +3,7 @@
 bool affinity_matches_node_selector(struct mp node_selector, const struct object *node)
 {
     struct mp labels = object_labels(node);
-    for (struct mp_iter it = mp_items(node_selector); mp_iter_next(&it);) {
+    mp_each(it, node_selector) {
         struct mp label = mp_get_str(labels, it.key);
         if (label.type != MP_STR || !str_eq(label.s, mp_str(it.value))) return false;
     }
@@ -60,7 +60,7 @@ static bool term_matches(struct mp term, const struct object *node)
 bool affinity_matches_any_term(struct mp node_selector, const struct object *node)
 {
     struct mp terms = mp_get(node_selector, "nodeSelectorTerms");
-    for (struct mp_iter it = mp_items(terms); mp_iter_next(&it);)
+    mp_each(it, terms)
         if (term_matches(it.value, node)) return true;
     return false;
 }
@@ -73,7 +73,7 @@ bool affinity_allows(struct mp node_affinity, const struct object *node)
 
 static struct str term_only_node(struct mp term)
 {
-    for (struct mp_iter it = mp_items(mp_get(term, "matchFields")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(term, "matchFields")) {
         struct mp values = mp_get(it.value, "values");
         if (mp_is(mp_get(it.value, "key"), "metadata.name") &&
             mp_is(mp_get(it.value, "operator"), "In") && values.count == 1)
@@ -87,7 +87,7 @@ struct str affinity_only_node(struct mp node_affinity)
     struct mp terms = mp_path(node_affinity, "requiredDuringSchedulingIgnoredDuringExecution."
                                              "nodeSelectorTerms");
     struct str only = {0};
-    for (struct mp_iter it = mp_items(terms); mp_iter_next(&it);) {
+    mp_each(it, terms) {
         struct str name = term_only_node(it.value);
         if (!name.n || (only.n && !str_eq(only, name))) return (struct str){0};
         only = name;
@@ -99,7 +99,7 @@ int64_t affinity_weight(struct mp node_affinity, const struct object *node)
 {
     struct mp preferred = mp_get(node_affinity, "preferredDuringSchedulingIgnoredDuringExecution");
     int64_t sum = 0;
-    for (struct mp_iter it = mp_items(preferred); mp_iter_next(&it);) {
+    mp_each(it, preferred) {
         int64_t weight = mp_i64(mp_get(it.value, "weight"), 0);
         if (weight > 0 && weight <= 100 && term_matches(mp_get(it.value, "preference"), node))
             sum += weight;

@@ -11,7 +11,7 @@
 static void add_requirements(struct record_list *list, struct mp keys, struct mp labels,
                              const char *relation, const struct map *applied)
 {
-    for (struct mp_iter it = mp_items(keys); mp_iter_next(&it);) {
+    mp_each(it, keys) {
         struct str key = mp_str(it.value);
         struct mp value = key.n ? mp_get_str(labels, key) : (struct mp){0};
         if (value.type != MP_STR || (applied && map_get(applied, key.p, key.n))) continue;
@@ -27,7 +27,7 @@ bool label_keys_narrow(struct mp rule, struct mp labels, struct buf *out)
     record_list_auto struct record_list all = {0};
     struct map applied = {0};
     if (given.type != MP_MAP || (!match.count && !mismatch.count)) return false;
-    for (struct mp_iter it = mp_items(mp_get(given, "matchExpressions")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(given, "matchExpressions")) {
         struct str key = mp_str(mp_get(it.value, "key"));
         if (key.n && mp_is(mp_get(it.value, "operator"), "In") &&
             mp_get(it.value, "values").count == 1)
@@ -48,7 +48,7 @@ static bool narrow_rules(struct mp rules, struct mp labels, struct buf *out)
 {
     bool changed = false;
     record_list_auto struct record_list all = {.count = rules.count};
-    for (struct mp_iter it = mp_items(rules); mp_iter_next(&it);) {
+    mp_each(it, rules) {
         buf_auto struct buf selector = BUF_INIT;
         struct mp term = mp_get(it.value, "podAffinityTerm");
         bool is_weighted = term.type == MP_MAP;

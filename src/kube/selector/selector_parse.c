@@ -177,7 +177,7 @@ static int selector_add_labels(struct selector *s, struct mp labels, struct erro
 {
     if (labels.type != MP_MAP && labels.type != MP_END && labels.type != MP_NIL)
         return error_set(err, E_INVALID, "labels must be an object");
-    for (struct mp_iter it = mp_items(labels); mp_iter_next(&it);) {
+    mp_each(it, labels) {
         if (it.value.type != MP_STR)
             return error_set(err, E_INVALID, "the value of label \"%.*s\" must be a string",
                              STR_ARGS(it.key));
@@ -202,8 +202,7 @@ static int selector_add_expression(struct selector *s, struct mp expression, str
     for (size_t i = 0; i < COUNT_OF(operators); i++) {
         if (!str_is(name, operators[i].text)) continue;
         struct requirement *r = selector_add(s, mp_str(mp_get(expression, "key")), operators[i].op);
-        for (struct mp_iter it = mp_items(mp_get(expression, "values")); mp_iter_next(&it);)
-            requirement_add(r, mp_str(it.value));
+        mp_each(it, mp_get(expression, "values")) requirement_add(r, mp_str(it.value));
         return requirement_check(r, err);
     }
     return error_set(err, E_INVALID, "\"%.*s\" is not a valid pod selector operator",

@@ -20,7 +20,7 @@ bool toleration_matches(struct mp toleration, struct mp taint)
 static bool any_tolerates(struct mp tolerations, struct str key, struct str value,
                           struct str effect)
 {
-    for (struct mp_iter it = mp_items(tolerations); mp_iter_next(&it);)
+    mp_each(it, tolerations)
         if (tolerates(it.value, key, value, effect)) return true;
     return false;
 }
@@ -33,7 +33,7 @@ bool taints_tolerated(struct mp tolerations, struct mp taint)
 
 struct mp taints_first_untolerated(struct mp taints, struct mp tolerations)
 {
-    for (struct mp_iter it = mp_items(taints); mp_iter_next(&it);) {
+    mp_each(it, taints) {
         struct mp effect = mp_get(it.value, "effect");
         bool repels = mp_is(effect, "NoSchedule") || mp_is(effect, "NoExecute");
         if (repels && !taints_tolerated(tolerations, it.value)) return it.value;
@@ -44,7 +44,7 @@ struct mp taints_first_untolerated(struct mp taints, struct mp tolerations)
 unsigned taints_count_untolerated_soft(struct mp taints, struct mp tolerations)
 {
     unsigned n = 0;
-    for (struct mp_iter it = mp_items(taints); mp_iter_next(&it);)
+    mp_each(it, taints)
         n += mp_is(mp_get(it.value, "effect"), "PreferNoSchedule") &&
              !taints_tolerated(tolerations, it.value);
     return n;

@@ -10,7 +10,7 @@ static struct str item_key(struct mp keys, struct mp item, struct buf *joined)
     if (keys.count == 1) return mp_get_str(item, mp_str(mp_at(keys, 0))).raw;
     buf_clear(joined);
     lookup_auto struct lookup fields = fields_for(item, keys);
-    for (struct mp_iter it = mp_items(keys); mp_iter_next(&it);) {
+    mp_each(it, keys) {
         struct mp v = field_of(&fields, item, mp_str(it.value));
         if (v.type == MP_END) return (struct str){0};
         mp_put(joined, v);
@@ -83,7 +83,7 @@ bool previous_has_same_content(const struct structural *s, struct mp object, str
 {
     if (object.type != MP_MAP || old.type != MP_MAP) return mp_same(object, old);
     struct lookup lookup_auto before = lookup_map(old);
-    for (struct mp_iter it = mp_items(object); mp_iter_next(&it);)
+    mp_each(it, object)
         if (!str_is(it.key, "metadata") &&
             !previous_is_same(structural_field(s, it.key), it.value, lookup_value(&before, it.key)))
             return false;

@@ -145,7 +145,7 @@ static void compile_enum(struct compiler *c, struct mp values, struct structural
 {
     if (values.type != MP_ARRAY || !values.count) return;
     struct str *sorted = arena_array(c->memory, struct str, values.count), *next = sorted;
-    for (struct mp_iter it = mp_items(values); mp_iter_next(&it);) *next++ = it.value.raw;
+    mp_each(it, values) *next++ = it.value.raw;
     qsort(sorted, values.count, sizeof *sorted, compare_strs);
     r->enum_values = values;
     r->enum_sorted = sorted;

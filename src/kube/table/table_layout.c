@@ -5,7 +5,7 @@
 static struct mp layout_last_true_condition(struct mp conditions)
 {
     struct mp type = {0};
-    for (struct mp_iter it = mp_items(conditions); mp_iter_next(&it);)
+    mp_each(it, conditions)
         if (mp_is(mp_get(it.value, "status"), "True")) type = mp_get(it.value, "type");
     return type;
 }

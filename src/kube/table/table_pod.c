@@ -76,7 +76,7 @@ static void pod_read_body(struct table *t, const struct doc *body)
     t->pod_body = body;
     t->pod_containers = t->pod_inits = t->pod_sidecars = 0;
     t->pod_gates = t->pod_init_list = (struct mp){0};
-    for (struct mp_iter it = mp_items(doc_path(body, "spec")); mp_iter_next(&it);) {
+    mp_each(it, doc_path(body, "spec")) {
         if (str_is(it.key, "containers"))
             t->pod_containers = pod_count(it.value);
         else if (str_is(it.key, "initContainers"))
@@ -85,8 +85,7 @@ static void pod_read_body(struct table *t, const struct doc *body)
             t->pod_gates = it.value;
     }
     t->pod_inits = pod_count(t->pod_init_list);
-    for (struct mp_iter it = mp_items(t->pod_init_list); mp_iter_next(&it);)
-        t->pod_sidecars += container_is_sidecar(it.value);
+    mp_each(it, t->pod_init_list) t->pod_sidecars += container_is_sidecar(it.value);
 }
 
 /* Returns whether the init container status with this name belongs to a sidecar. Nodes report the statuses in the order
@@ -304,7 +303,7 @@ static void pod_wide(struct table_row *r, const struct pod_summary *p)
     table_cell_z(r, r->o->node ? r->o->node : "<none>");
     table_cell_or(r, p->status[POD_NOMINATED], "<none>");
     unsigned passed = 0;
-    for (struct mp_iter it = mp_items(gates); mp_iter_next(&it);)
+    mp_each(it, gates)
         passed +=
             condition_is_true(p->status[POD_CONDITIONS], mp_str(mp_get(it.value, "conditionType")));
     if (pod_count(gates))

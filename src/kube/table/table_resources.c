@@ -25,7 +25,7 @@ void cell_configmap_count(struct table_row *r)
 void cell_hosts(struct table_row *r)
 {
     struct table_list list = {0};
-    for (struct mp_iter it = mp_items(table_body(r, "spec.rules")); mp_iter_next(&it);) {
+    mp_each(it, table_body(r, "spec.rules")) {
         struct str host = mp_str(mp_get(it.value, "host"));
         /* As in Kubernetes, if another rule follows the hosts that are shown, the "+ N more" count includes all rules,
          * even those without a host. */
@@ -127,7 +127,7 @@ void cell_device_state(struct table_row *r)
 void cell_slice_ports(struct table_row *r)
 {
     struct table_list list = {0};
-    for (struct mp_iter it = mp_items(table_body(r, "ports")); mp_iter_next(&it);) {
+    mp_each(it, table_body(r, "ports")) {
         struct buf port buf_auto = BUF_INIT;
         struct mp number = mp_get(it.value, "port");
         struct mp name = mp_get(it.value, "name");
@@ -141,9 +141,8 @@ void cell_slice_ports(struct table_row *r)
 void cell_slice_endpoints(struct table_row *r)
 {
     struct table_list list = {0};
-    for (struct mp_iter it = mp_items(table_body(r, "endpoints")); mp_iter_next(&it);)
-        for (struct mp_iter a = mp_items(mp_get(it.value, "addresses")); mp_iter_next(&a);)
-            table_list_add(&list, mp_str(a.value));
+    mp_each(it, table_body(r, "endpoints"))
+        mp_each(a, mp_get(it.value, "addresses")) table_list_add(&list, mp_str(a.value));
     table_cell_list(r, &list, "<unset>");
 }
 
@@ -159,8 +158,7 @@ static void put_modes(struct buf *out, struct mp modes)
                  {.mode = "ReadWriteOncePod", .shown = "RWOP"}};
     for (size_t i = 0; i < COUNT_OF(known); i++) {
         bool has = false;
-        for (struct mp_iter it = mp_items(modes); mp_iter_next(&it);)
-            has |= mp_is(it.value, known[i].mode);
+        mp_each(it, modes) has |= mp_is(it.value, known[i].mode);
         if (has && out->len) buf_putc(out, ',');
         if (has) buf_puts(out, known[i].shown);
     }
@@ -242,7 +240,7 @@ void cell_attributes_class(struct table_row *r)
 static bool quota_next_key(struct mp hard, struct str last, struct str *out)
 {
     bool found = false;
-    for (struct mp_iter it = mp_items(hard); mp_iter_next(&it);) {
+    mp_each(it, hard) {
         if ((last.p && str_cmp(it.key, last) <= 0) || (found && str_cmp(it.key, *out) >= 0))
             continue;
         *out = it.key;

@@ -9,7 +9,7 @@ static void put_load_balancer(struct table_row *r, struct buf *out)
     struct mp ingress = table_status(r, "loadBalancer.ingress");
     mem_auto struct str *addresses = mem_alloc((ingress.count + 1) * sizeof *addresses);
     size_t count = 0;
-    for (struct mp_iter it = mp_items(ingress); mp_iter_next(&it);) {
+    mp_each(it, ingress) {
         struct str ip = mp_str(mp_get(it.value, "ip"));
         addresses[count] = ip.n ? ip : mp_str(mp_get(it.value, "hostname"));
         count += addresses[count].n > 0;
@@ -42,7 +42,7 @@ static void service_put_external(struct table_row *r, struct buf *out)
 
 static void service_put_ports(struct table_row *r, struct buf *out)
 {
-    for (struct mp_iter it = mp_items(table_body(r, "spec.ports")); mp_iter_next(&it);) {
+    mp_each(it, table_body(r, "spec.ports")) {
         struct str protocol = mp_str(mp_get(it.value, "protocol"));
         int64_t node_port = mp_i64(mp_get(it.value, "nodePort"), 0);
         if (out->len) buf_putc(out, ',');
@@ -86,14 +86,13 @@ void cell_endpoints(struct table_row *r)
 {
     struct table_list list = {0};
     struct mp subsets = table_body(r, "subsets");
-    for (struct mp_iter it = mp_items(subsets); mp_iter_next(&it);) {
+    mp_each(it, subsets) {
         struct mp addresses = mp_get(it.value, "addresses"), ports = mp_get(it.value, "ports");
         bool bare = ports.type != MP_ARRAY || ports.count == 0;
         for (struct mp_iter a = mp_items(addresses); bare && mp_iter_next(&a);)
             endpoint_add(&list, a.value, (struct mp){0});
-        for (struct mp_iter p = mp_items(ports); mp_iter_next(&p);)
-            for (struct mp_iter a = mp_items(addresses); mp_iter_next(&a);)
-                endpoint_add(&list, a.value, p.value);
+        mp_each(p, ports)
+            mp_each(a, addresses) endpoint_add(&list, a.value, p.value);
     }
     table_cell_list(r, &list, subsets.type == MP_ARRAY && subsets.count ? "" : "<none>");
 }

@@ -14,8 +14,7 @@ void cell_ready(struct table_row *r)
 void cell_controller(struct table_row *r)
 {
     struct buf text buf_auto = BUF_INIT;
-    for (struct mp_iter it = mp_items(table_body(r, "metadata.ownerReferences"));
-         mp_iter_next(&it);) {
+    mp_each(it, table_body(r, "metadata.ownerReferences")) {
         struct str version = mp_str(mp_get(it.value, "apiVersion")), group;
         if (!mp_bool(mp_get(it.value, "controller"), false) || text.len) continue;
         table_put_lower(&text, mp_str(mp_get(it.value, "kind")));
@@ -148,7 +147,7 @@ void cell_subjects(struct table_row *r)
     static const char *const kinds[] = {"User", "Group", "ServiceAccount"};
     for (size_t i = 0; i < COUNT_OF(kinds); i++) {
         struct buf text buf_auto = BUF_INIT;
-        for (struct mp_iter it = mp_items(table_body(r, "subjects")); mp_iter_next(&it);) {
+        mp_each(it, table_body(r, "subjects")) {
             if (!mp_is(mp_get(it.value, "kind"), kinds[i])) continue;
             if (text.len) buf_puts(&text, ", ");
             if (i == 2) table_put_text(&text, mp_get(it.value, "namespace"));
@@ -227,7 +226,7 @@ void cell_dangling(struct table_row *r)
 void cell_storage_versions(struct table_row *r)
 {
     struct buf text buf_auto = BUF_INIT;
-    for (struct mp_iter it = mp_items(table_status(r, "storageVersions")); mp_iter_next(&it);) {
+    mp_each(it, table_status(r, "storageVersions")) {
         if (text.len) buf_putc(&text, ',');
         table_put_text(&text, mp_get(it.value, "apiServerID"));
         buf_putc(&text, '=');

@@ -145,7 +145,7 @@ void advise_on_node_key(struct advisor *a, struct mp key)
 
 void advise_on_node_labels(struct advisor *a, struct mp labels)
 {
-    for (struct mp_iter it = mp_items(labels); mp_iter_next(&it);) {
+    mp_each(it, labels) {
         const char *advice = advice_for_label(it.key);
         mem_auto char *sub = advice ? mem_printf("[%.*s]", STR_ARGS(it.key)) : NULL;
         if (advice) advisory_add(a, sub, "%s", advice);

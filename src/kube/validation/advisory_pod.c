@@ -108,7 +108,7 @@ static void advise_on_sources(struct advisor *a, struct advised_files *all, stru
         if (!file.name.n) file.name = mp_str(mp_get(source, "secretName"));
         if (sources[i].path) file.path = mp_str(mp_get(source, sources[i].path));
         advise_on_file(a, all, file);
-        for (struct mp_iter it = mp_items(mp_get(source, "items")); mp_iter_next(&it);) {
+        mp_each(it, mp_get(source, "items")) {
             file.path = mp_str(mp_get(it.value, "path"));
             advise_on_file(a, all, file);
         }
@@ -123,7 +123,7 @@ static void advise_on_files(struct advisor *a, struct mp volume)
     all->count = 0;
     all->is_projected = projected.type == MP_MAP;
     advise_on_sources(a, all, volume);
-    for (struct mp_iter it = mp_items(mp_get(projected, "sources")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(projected, "sources")) {
         if (!it.value.count)
             advisory_add(a, NULL, "volume \"%.*s\" (Projected) has no sources provided",
                          STR_ARGS(all->volume));

@@ -105,7 +105,7 @@ const char *check_format_value(struct checker *c, struct mp v)
 
 static void collect_texts(struct mp v, struct map *out)
 {
-    for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) {
+    mp_each(it, v) {
         struct str key = it.map ? it.key : STR(""), text = mp_str(it.value);
         if (text.n && (str_is(key, "expression") || str_ends(key, "Expression")))
             map_put(out, text.p, text.n, out);

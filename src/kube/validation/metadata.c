@@ -37,7 +37,7 @@ static void metadata_names(struct checker *c, struct mp meta)
 
 void check_labels(struct checker *c, const char *sub, struct mp labels)
 {
-    for (struct mp_iter it = mp_items(labels); mp_iter_next(&it);) {
+    mp_each(it, labels) {
         const char *wrong = name_check_qualified(it.key);
         if (wrong) check_invalid_str(c, sub, it.key, wrong);
         wrong = name_check_label_value(mp_str(it.value));
@@ -48,7 +48,7 @@ void check_labels(struct checker *c, const char *sub, struct mp labels)
 void check_annotations(struct checker *c, struct mp annotations)
 {
     size_t total = 0;
-    for (struct mp_iter it = mp_items(annotations); mp_iter_next(&it);) {
+    mp_each(it, annotations) {
         /* Kubernetes allows uppercase letters in the prefix of an annotation key. */
         mem_auto char *lower = mem_strndup(it.key.n ? it.key.p : "", it.key.n);
         for (char *p = lower; *p; p++)
@@ -79,7 +79,7 @@ static void metadata_owners(struct checker *c, struct mp owners)
                                             {"name", "must not be empty"},
                                             {"uid", "must not be empty"}};
     struct str controller = {0};
-    for (struct mp_iter it = mp_items(owners); mp_iter_next(&it);) {
+    mp_each(it, owners) {
         if (mp_is(mp_get(it.value, "kind"), "Event") && mp_is(mp_get(it.value, "apiVersion"), "v1"))
             check_invalid(c, "ownerReferences", it.value,
                           "/v1, Kind=Event is disallowed from being an owner");
@@ -105,9 +105,9 @@ static void metadata_owners(struct checker *c, struct mp owners)
 static void metadata_no_new_finalizers(struct checker *c, struct mp now, struct mp before)
 {
     struct map old = {0};
-    for (struct mp_iter it = mp_items(before); mp_iter_next(&it);)
+    mp_each(it, before)
         if (mp_str(it.value).n) map_put(&old, it.value.s.p, it.value.s.n, &old);
-    for (struct mp_iter it = mp_items(now); mp_iter_next(&it);)
+    mp_each(it, now)
         if (!mp_str(it.value).n || !map_get(&old, it.value.s.p, it.value.s.n))
             check_add(c, "FieldValueForbidden", "finalizers",
                       "Forbidden: no new finalizers can be added if the object is being deleted, "

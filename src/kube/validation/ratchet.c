@@ -22,7 +22,7 @@ struct ratchet {
 
 static void ratchet_collect_names(struct mp v, struct map *names)
 {
-    for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) {
+    mp_each(it, v) {
         struct str name = mp_str(it.value);
         if (name.n && it.map && str_is(it.key, "name")) map_put(names, name.p, name.n, names);
         ratchet_collect_names(it.value, names);

@@ -126,7 +126,7 @@ void report_unsupported(struct structural_walk *w, struct mp value, struct mp ch
 {
     buf_auto struct buf shown = BUF_INIT, list = BUF_INIT;
     put_value(w, value, &shown);
-    for (struct mp_iter it = mp_items(choices); mp_iter_next(&it);) {
+    mp_each(it, choices) {
         buf_puts(&list, list.len ? ", " : "");
         if (it.value.type != MP_STR) buf_putc(&list, '"');
         causes_put_value(w->causes, it.value, &list);

@@ -106,7 +106,7 @@ static void check_map(struct structural_walk *w, const struct structural_rules *
     if (r->required.type != MP_ARRAY || !r->required.count) return;
     if (!structural_charge_work(w, (uint64_t)r->required.count + v.count)) return;
     lookup_auto struct lookup fields = fields_for(v, r->required);
-    for (struct mp_iter it = mp_items(r->required); mp_iter_next(&it);)
+    mp_each(it, r->required)
         if (field_of(&fields, v, mp_str(it.value)).type == MP_END)
             report_required(w, mp_str(it.value));
 }
@@ -115,7 +115,7 @@ static void check_enum(struct structural_walk *w, const struct structural_rules 
 {
     if (r->enum_values.type != MP_ARRAY || structural_enum_has_bytes(r, v)) return;
     if (!structural_charge_work(w, r->enum_values.count)) return;
-    for (struct mp_iter it = mp_items(r->enum_values); mp_iter_next(&it);)
+    mp_each(it, r->enum_values)
         if (mp_same(it.value, v)) return;
     report_unsupported(w, v, r->enum_values);
 }
@@ -123,7 +123,7 @@ static void check_enum(struct structural_walk *w, const struct structural_rules 
 static void check_unique_items(struct structural_walk *w, struct mp list)
 {
     struct map seen = {0};
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
+    mp_each(it, list)
         if (map_put(&seen, it.value.raw.p, it.value.raw.n, &seen)) {
             report_invalid(w, list, "shouldn't contain duplicates");
             break;
@@ -153,7 +153,7 @@ static void put_item_key(const struct structural *s, struct mp item, struct buf 
     uint32_t pairs = 0;
     size_t mark = mp_begin(out);
     lookup_auto struct lookup fields = fields_for(item, s->list_keys);
-    for (struct mp_iter it = mp_items(s->list_keys); mp_iter_next(&it);) {
+    mp_each(it, s->list_keys) {
         struct mp v = field_of(&fields, item, mp_str(it.value));
         if (v.type == MP_END) continue;
         mp_put_str(out, mp_str(it.value));

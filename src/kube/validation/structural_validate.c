@@ -62,7 +62,7 @@ static void walk_fields(struct structural_walk *w, const struct structural *s, s
 {
     struct previous old;
     previous_begin(&old, s, w->old);
-    for (struct mp_iter it = mp_items(map); mp_iter_next(&it);) {
+    mp_each(it, map) {
         const struct structural *below = structural_field(s, it.key);
         if (below)
             walk_part(w, below, &it, 0, &old);

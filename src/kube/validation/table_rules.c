@@ -85,8 +85,7 @@ static void validate_texts(struct checker *c, const struct type_rule *r, struct 
         return;
     }
     if (r->field->cause_name) {
-        for (struct mp_iter it = mp_items(v); mp_iter_next(&it);)
-            validate_text(c, r, cause_name(r), it.value);
+        mp_each(it, v) validate_text(c, r, cause_name(r), it.value);
         return;
     }
     size_t mark = path_field(&c->path, str_of(r->field->name));
@@ -103,7 +102,7 @@ static void validate_texts(struct checker *c, const struct type_rule *r, struct 
 static void validate_alone(struct checker *c, const struct type_rule *r, struct mp v)
 {
     bool star = false;
-    for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) star |= mp_is(it.value, "*");
+    mp_each(it, v) star |= mp_is(it.value, "*");
     if (!star || v.count < 2) return;
     mem_auto char *why = mem_printf("if '*' is present, must not specify other %s", r->key);
     check_invalid(c, r->field->name, v, why);
@@ -135,7 +134,7 @@ void check_set(struct checker *c, const char *field, struct mp v)
 
 static void validate_amounts(struct checker *c, const struct type_rule *r, struct mp v)
 {
-    for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) {
+    mp_each(it, v) {
         int64_t milli = 0;
         const char *wrong_key = r->strict ? name_check_qualified(it.key) : NULL, *wrong = NULL;
         if (!quantity_milli(mp_str(it.value), &milli))

@@ -63,8 +63,7 @@ static void validate_field(struct checker *c, const struct check_scope *at, cons
     size_t mark = *name ? path_field(&c->path, str_of(name)) : c->path.len;
     unsigned i = 0;
     if (f->cause_name && f->shape != SHAPE_OBJECT)
-        for (struct mp_iter it = mp_items(v); mp_iter_next(&it);)
-            validate_object(c, at, f->type, it.value, (struct mp){0});
+        mp_each(it, v) validate_object(c, at, f->type, it.value, (struct mp){0});
     else if (f->shape == SHAPE_OBJECT)
         validate_object(c, at, f->type, v, mp_get(at->old, f->name));
     else
@@ -86,7 +85,7 @@ static void validate_object(struct checker *c, const struct check_scope *outer,
     struct mp values[SCHEMA_FIELDS_MAX];
     struct check_scope at = {outer, type, v, old, v, values};
     memset(values, 0, type->field_count * sizeof *values);
-    for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) {
+    mp_each(it, v) {
         const struct field *f = type_field(type, it.key);
         if (f) values[f - type->fields] = it.value;
     }

@@ -207,9 +207,9 @@ static bool find_class_parameters(struct mp doc, struct buf *shown)
 
 static bool find_negative_limit(struct mp doc, struct buf *shown)
 {
-    for (struct mp_iter item = mp_items(mp_path(doc, "spec.limits")); mp_iter_next(&item);)
-        for (struct mp_iter field = mp_items(item.value); mp_iter_next(&field);)
-            for (struct mp_iter it = mp_items(field.value); mp_iter_next(&it);) {
+    mp_each(item, mp_path(doc, "spec.limits"))
+        mp_each(field, item.value)
+            mp_each(it, field.value) {
                 if (!str_starts(mp_str(it.value), "-")) continue;
                 buf_printf(shown, "%.*s[%.*s]", STR_ARGS(field.key), STR_ARGS(it.key));
                 return true;
@@ -234,7 +234,7 @@ static bool find_double_constraint(struct mp doc, struct buf *shown)
     struct mp of_template = mp_path(doc, "spec.spec"),
               spec = of_template.type == MP_MAP ? of_template : mp_get(doc, "spec");
     (void)shown;
-    for (struct mp_iter it = mp_items(mp_path(spec, "devices.constraints")); mp_iter_next(&it);)
+    mp_each(it, mp_path(spec, "devices.constraints"))
         if (mp_get(it.value, "matchAttribute").type == MP_STR &&
             mp_get(it.value, "distinctAttribute").type == MP_STR)
             return true;
@@ -258,7 +258,7 @@ static bool needs_no_warning(const struct part *p, struct mp value)
 static bool find_field(const struct part *p, struct mp at, const char *path, struct buf *shown)
 {
     if (at.type == MP_ARRAY) {
-        for (struct mp_iter it = mp_items(at); mp_iter_next(&it);)
+        mp_each(it, at)
             if (find_field(p, it.value, path, shown)) return true;
         return false;
     }

@@ -152,7 +152,7 @@ bool address_setting_equal(const struct address_setting *a, const struct address
 static bool has_setting_form(struct mp value)
 {
     if (value.type != MP_MAP) return false;
-    for (struct mp_iter it = mp_items(value); mp_iter_next(&it);)
+    mp_each(it, value)
         if (!(str_is(it.key, "address") && it.value.type == MP_STR) &&
             !(str_is(it.key, "floating") && it.value.type == MP_BOOL) &&
             !(str_is(it.key, "names") && it.value.type == MP_ARRAY))

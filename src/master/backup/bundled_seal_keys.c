@@ -12,7 +12,7 @@ static void bundled_add_key(struct seal_keys *keys, const unsigned char key[SEAL
 
 int bundled_seal_keys_add(struct mp bundles, struct seal_file *seal, struct error *err)
 {
-    for (struct mp_iter it = mp_items(bundles); mp_iter_next(&it);) {
+    mp_each(it, bundles) {
         struct seal_file one;
         if (seal_key_parse(key_bundle_file(it.value, "--seal-key"), &one, err))
             return error_wrap(err, E_CORRUPT, "its encryption key for Secrets is unusable");

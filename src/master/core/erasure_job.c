@@ -93,7 +93,7 @@ static int forget_entries(void *ctx, const struct entry_head *head, const struct
     job->applied = revision;
     if (erasure.expired) return 0;
     note_values(job, revision);
-    for (struct mp_iter it = mp_items(erasure.entries); mp_iter_next(&it);)
+    mp_each(it, erasure.entries)
         if (erasure_entry_read(it.value, &entry))
             quorum_forget_entries(job->core->quorum, entry.index);
     return 0;

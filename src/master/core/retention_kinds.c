@@ -12,7 +12,7 @@ static const struct actor *definition_meant(struct world *w, const char *key)
         struct mp names = doc_path(a->object->body, "spec.names");
         if (!mp_is(doc_path(a->object->body, "spec.group"), dot + 1)) continue;
         if (str_eq(mp_str(mp_get(names, "singular")), word)) return a;
-        for (struct mp_iter it = mp_items(mp_get(names, "shortNames")); mp_iter_next(&it);)
+        mp_each(it, mp_get(names, "shortNames"))
             if (str_eq(mp_str(it.value), word)) return a;
     }
     return NULL;

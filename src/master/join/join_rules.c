@@ -145,7 +145,7 @@ static bool node_is_at(const struct object *node, struct str peer)
     mem_auto char *address = mem_strndup(peer.p, peer.n);
     struct str host = address_host(address);
     if (host.n && str_eq(annotation(node, JOIN_MASTER_ADDRESS), host)) return true;
-    for (struct mp_iter it = mp_items(status_path(node->status, "addresses")); mp_iter_next(&it);)
+    mp_each(it, status_path(node->status, "addresses"))
         if (mp_is(mp_get(it.value, "type"), "InternalIP") &&
             str_eq(mp_str(mp_get(it.value, "address")), host))
             return true;

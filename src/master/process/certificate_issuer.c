@@ -83,7 +83,7 @@ static int read_usages(const struct signer *s, struct mp usages, struct csr_gran
                        struct error *err)
 {
     bool own = false;
-    for (struct mp_iter it = mp_items(usages); mp_iter_next(&it);) {
+    mp_each(it, usages) {
         struct str usage = mp_str(it.value);
         if (str_is(usage, s->usage))
             own = true;

@@ -60,7 +60,7 @@ static bool failure_is_current(const struct webhook_failure *f, struct world *wo
     struct mp called = mp_read_buf(&f->settings);
     if (!o) return false;
     if (f->kind == kind_crd) return mp_same(doc_path(o->body, "spec.conversion.webhook"), called);
-    for (struct mp_iter it = mp_items(doc_path(o->body, "webhooks")); mp_iter_next(&it);)
+    mp_each(it, doc_path(o->body, "webhooks"))
         if (mp_same(it.value, called)) return true;
     return false;
 }

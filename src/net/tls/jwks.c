@@ -179,7 +179,7 @@ static int jwks_read(struct jwks *keys, struct str json, struct error *err)
     if (list.type != MP_ARRAY) return error_set(err, E_INVALID, "the response has no list of keys");
     if (list.count > JWKS_KEYS_MAX)
         return error_set(err, E_TOOBIG, "the response has more than %d keys", JWKS_KEYS_MAX);
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+    mp_each(it, list) {
         struct jwk k = jwk_read(it.value);
         if (k.key) keys->items[keys->count++] = k;
     }

@@ -38,7 +38,7 @@ static bool refuse(struct pod_refusal *why, const char *reason, const char *form
 
 static bool tolerates_memory_pressure(struct mp spec)
 {
-    for (struct mp_iter it = mp_items(mp_get(spec, "tolerations")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(spec, "tolerations")) {
         struct mp key = mp_get(it.value, "key"), effect = mp_get(it.value, "effect");
         bool fits = key.type != MP_STR || mp_is(key, "node.kubernetes.io/memory-pressure");
         if (fits && (effect.type != MP_STR || mp_is(effect, "NoSchedule"))) return true;
@@ -95,7 +95,7 @@ static bool refuse_shortage(struct pod_refusal *why, struct str resource, int64_
 
 static bool huge_pages_refuse(struct agent *a, struct mp spec, struct pod_refusal *why)
 {
-    for (struct mp_iter it = mp_items(a->info.huge_pages); mp_iter_next(&it);) {
+    mp_each(it, a->info.huge_pages) {
         int64_t page = huge_page_size(it.key), wanted = pod_huge_pages(spec, page), used = 0,
                 offered = 0;
         struct agent_pod *p;

@@ -57,7 +57,7 @@ void agent_devices_put_status(const struct pod_info *info, struct mp container, 
     /* The status of a pod that has ended still says which devices it had. */
     struct mp last = p->reported.len ? mp_read_buf(&p->reported) : doc_root(p->master_status);
     for (size_t k = 0; k < COUNT_OF(lists); k++) {
-        for (struct mp_iter it = mp_items(mp_get(last, lists[k])); mp_iter_next(&it);) {
+        mp_each(it, mp_get(last, lists[k])) {
             struct mp had = mp_get(it.value, "allocatedResourcesStatus");
             if (had.type != MP_ARRAY ||
                 !mp_same(mp_get(it.value, "name"), mp_get(container, "name")))

@@ -152,8 +152,7 @@ static char *container_over_limit(const struct housekeeping_pod *p)
 {
     for (size_t i = 0; i < p->count; i++) {
         const struct housekeeping_container *c = &p->containers[i];
-        for (struct mp_iter it = mp_items(doc_path(p->brief.body, "spec.containers"));
-             mp_iter_next(&it);) {
+        mp_each(it, doc_path(p->brief.body, "spec.containers")) {
             struct amount limit = amount_of_container(it.value, "limits", STR("ephemeral-storage"));
             if (!limit.given || !mp_is(mp_get(it.value, "name"), c->name)) continue;
             if (c->disk <= limit.milli / 1000) continue;
@@ -167,7 +166,7 @@ static char *container_over_limit(const struct housekeeping_pod *p)
 static char *volume_over_limit(const struct housekeeping_pod *p)
 {
     struct str limit = {0};
-    for (struct mp_iter it = mp_items(doc_path(p->brief.body, "spec.volumes")); mp_iter_next(&it);)
+    mp_each(it, doc_path(p->brief.body, "spec.volumes"))
         if (mp_is(mp_get(it.value, "name"), p->full_volume))
             limit = mp_str(mp_path(it.value, "emptyDir.sizeLimit"));
     return mem_printf("Usage of EmptyDir volume \"%s\" exceeds the limit \"%.*s\". ",
@@ -324,7 +323,7 @@ static bool housekeeping_add(struct housekeeping *u, const struct agent_pod *p)
             to->memory += (int64_t)used.memory;
     }
     bool limited = pod_amount(&p->brief, "limits", "ephemeral-storage") > 0;
-    for (struct mp_iter it = mp_items(doc_path(p->brief.body, "spec.volumes")); mp_iter_next(&it);)
+    mp_each(it, doc_path(p->brief.body, "spec.volumes"))
         limited = limited || mp_path(it.value, "emptyDir.sizeLimit").type != MP_END;
     return limited;
 }

@@ -284,7 +284,7 @@ void agent_network_hello(struct agent *a, struct node_message *hello)
 static struct pod_network network_told(const struct agent *a, struct str ranges)
 {
     struct pod_network told = {.mtu = a->network.pods.mtu};
-    for (struct mp_iter it = mp_items(mp_read(ranges.p, ranges.n)); mp_iter_next(&it);)
+    mp_each(it, mp_read(ranges.p, ranges.n))
         if (told.range_count < 2 &&
             ip_range_parse(mp_str(it.value), &told.ranges[told.range_count]))
             told.range_count++;

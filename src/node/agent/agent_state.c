@@ -175,7 +175,7 @@ static void load_pod(struct agent *a, struct mp m)
     /* The flag is cleared here so that pod_worker_stop restarts the grace period below. */
     bool stopping = p->worker.stopping;
     p->worker.stopping = false;
-    for (struct mp_iter it = mp_items(mp_get(m, "containers")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(m, "containers")) {
         get_container(it.value, &p->worker);
     }
     load_sandbox(p);

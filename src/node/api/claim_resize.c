@@ -32,7 +32,7 @@ static bool is_about_resizing(struct mp condition)
  * conditions about resizing are dropped. */
 static void list_claim_conditions(struct record_list *list, struct mp claim, const char *error)
 {
-    for (struct mp_iter it = mp_items(mp_path(claim, "status.conditions")); mp_iter_next(&it);) {
+    mp_each(it, mp_path(claim, "status.conditions")) {
         bool drop = error ? mp_is(mp_get(it.value, "type"), "NodeResizeError")
                           : is_about_resizing(it.value);
         if (!drop) record_list_add(list, FIELD_VALUE(NULL, it.value));

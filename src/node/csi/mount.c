@@ -76,7 +76,7 @@ static int check_agreed(const struct csi_job *j, struct error *err)
         return error_wrap(err, E_IO, "cannot read the Node");
     struct mp status = mp_get(mp_read_buf(&node), "status");
     bool in_use = mp_list_has(mp_get(status, "volumesInUse"), str_of(j->volume->key));
-    for (struct mp_iter it = mp_items(mp_get(status, "volumesAttached")); mp_iter_next(&it);)
+    mp_each(it, mp_get(status, "volumesAttached"))
         if (in_use && mp_is(mp_get(it.value, "name"), j->volume->key)) return 0;
     return error_set(err, E_BUSY,
                      "waiting for the masters to list the volume in the Node's status.%s",

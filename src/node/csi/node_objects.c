@@ -32,7 +32,7 @@ static int patch_metadata(struct csi *c, const char *field, struct mp values, st
 static int node_label(struct csi *c, struct mp node, struct mp topology, struct error *err)
 {
     bool lacks = false;
-    for (struct mp_iter it = mp_items(topology); mp_iter_next(&it);) {
+    mp_each(it, topology) {
         struct mp there = mp_get_str(mp_path(node, "metadata.labels"), it.key);
         lacks |= there.type != MP_STR;
         if (there.type == MP_STR && !str_eq(there.s, it.value.s))
@@ -75,8 +75,7 @@ static int plugin_order(const void *a, const void *b)
 static void add_driver(const struct csi_plugin *p, struct record_list *entries)
 {
     record_list_auto struct record_list keys = {0};
-    for (struct mp_iter it = mp_items(doc_root(p->topology)); mp_iter_next(&it);)
-        record_list_add(&keys, FIELD_TEXT(NULL, it.key));
+    mp_each(it, doc_root(p->topology)) record_list_add(&keys, FIELD_TEXT(NULL, it.key));
     record_list_add(
         entries,
         RECORD(FIELD_TEXT("name", p->driver.name), FIELD_TEXT("nodeID", p->driver.node_id),

@@ -64,8 +64,7 @@ static Csi__FileSystem *access_file_system(const struct csi_job *j)
     csi__file_system__init(fs);
     fs->type = csi_job_text(j, mp_str(mp_get(j->source, "fsType")));
     fs->flags = arena_array(j->arena, char *, options.count + 1);
-    for (struct mp_iter it = mp_items(options); mp_iter_next(&it);)
-        fs->flags[fs->n_flags++] = csi_job_text(j, mp_str(it.value));
+    mp_each(it, options) fs->flags[fs->n_flags++] = csi_job_text(j, mp_str(it.value));
     if (group >= 0 && csi_driver_can(&j->driver, CSI_SETS_GROUP)) {
         mem_auto char *number = mem_printf("%lld", (long long)group);
         fs->group = csi_job_text(j, str_of(number));
@@ -114,8 +113,7 @@ static void entries_set(const struct csi_job *j, struct csi_entries *e, struct s
 struct csi_entries csi_entries_of(const struct csi_job *j, struct mp map)
 {
     struct csi_entries e = {0};
-    for (struct mp_iter it = mp_items(map); mp_iter_next(&it);)
-        entries_set(j, &e, it.key, mp_str(it.value), false);
+    mp_each(it, map) entries_set(j, &e, it.key, mp_str(it.value), false);
     return e;
 }
 
@@ -143,7 +141,7 @@ int csi_job_secrets(struct csi_job *j, const char *field, struct csi_entries *ou
     if (api_get(j->csi->options.api, path, &secret, err) < 0)
         return error_wrap(err, E_IO, "cannot read the Secret %.*s/%.*s that %s names", STR_ARGS(ns),
                           STR_ARGS(name), field);
-    for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&secret), "data")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(mp_read_buf(&secret), "data")) {
         buf_clear(&value);
         bool text =
             base64_decode(mp_str(it.value), &value) &&
@@ -203,7 +201,7 @@ int csi_job_pod_context(struct csi_job *j, struct csi_entries *context, struct c
     struct buf buf_auto json = BUF_INIT;
     if (mp_bool(mp_get(j->settings, "podInfoOnMount"), false)) add_pod_info(j, context);
     if (!requests.count) return 0;
-    for (struct mp_iter it = mp_items(requests); mp_iter_next(&it);) {
+    mp_each(it, requests) {
         int rc = put_token(j, it.value, &tokens, err);
         if (rc < 0) return rc;
     }

@@ -58,7 +58,7 @@ size_t device_needs_of(const struct device_pod *pod, struct device_need **out)
         for (struct mp_iter c = mp_items(mp_get(pod->spec, lists[k])); mp_iter_next(&c); order++) {
             struct str name = mp_str(mp_get(c.value, "name"));
             struct mp limits = mp_path(c.value, "resources.limits");
-            for (struct mp_iter it = mp_items(limits); mp_iter_next(&it);) {
+            mp_each(it, limits) {
                 if (!plugin_resource_is_valid(it.key) || !need_amount(it.value) ||
                     extended_claim_maps(pod->extended_claim, name, it.key))
                     continue;

@@ -34,7 +34,7 @@ static int stored_read(struct ledger *l, struct mp grants, enum grant_state stat
                        struct error *err)
 {
     if (grants.type != MP_ARRAY) return error_set(err, E_CORRUPT, "it has no list of devices");
-    for (struct mp_iter it = mp_items(grants); mp_iter_next(&it);) {
+    mp_each(it, grants) {
         struct str pod = mp_str(mp_get(it.value, "pod"));
         struct str container = mp_str(mp_get(it.value, "container"));
         struct str resource = mp_str(mp_get(it.value, "resource"));
@@ -51,8 +51,7 @@ static int stored_read(struct ledger *l, struct mp grants, enum grant_state stat
         g->need = need;
         g->state = state;
         g->pre_start = mp_bool(mp_get(it.value, "preStart"), false);
-        for (struct mp_iter id = mp_items(mp_get(it.value, "ids")); mp_iter_next(&id);)
-            device_ids_add(&g->ids, mp_str(id.value));
+        mp_each(id, mp_get(it.value, "ids")) device_ids_add(&g->ids, mp_str(id.value));
         if (responses && response.n) buf_append(&g->response, response.p, response.n);
         mem_auto char *uid = mem_strndup(pod.p, pod.n);
         ledger_restore(l, uid, g);
@@ -85,8 +84,7 @@ int ledger_read_checkpoint(struct ledger *l, const char *boot_id, struct str byt
     if (!str_starts(bytes, line) || !mp_valid(body.p, body.n))
         return error_set(err, E_CORRUPT, "its checksum does not match");
     struct mp root = mp_read(body.p, body.n);
-    for (struct mp_iter it = mp_items(mp_get(root, "unmanaged")); mp_iter_next(&it);)
-        ledger_set_unmanaged(l, mp_str(it.value), true);
+    mp_each(it, mp_get(root, "unmanaged")) ledger_set_unmanaged(l, mp_str(it.value), true);
     return stored_read(l, mp_get(root, "grants"), GRANT_COMMITTED,
                        mp_is(mp_get(root, "boot"), boot_id), err);
 }

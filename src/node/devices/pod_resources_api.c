@@ -94,7 +94,7 @@ static void listing_put_pod(const struct pod_resources_view *view, const struct 
     to->name = listing_text(&l, pod->name);
     to->ns = listing_text(&l, pod->ns);
     for (size_t k = 0; k < COUNT_OF(lists); k++) {
-        for (struct mp_iter it = mp_items(mp_get(pod->spec, lists[k])); mp_iter_next(&it);) {
+        mp_each(it, mp_get(pod->spec, lists[k])) {
             if (k == 0 && !mp_is(mp_get(it.value, "restartPolicy"), "Always")) continue;
             l.container = REPEATED_ADD(l.arena, to, containers, container);
             l.container->name = arena_text(l.arena, mp_str(mp_get(it.value, "name")));

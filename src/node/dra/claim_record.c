@@ -9,8 +9,7 @@ struct doc *claim_record_new(struct mp claim)
 {
     struct mp metadata = mp_get(claim, "metadata");
     record_list_auto struct record_list results = {0};
-    for (struct mp_iter it = mp_items(mp_path(claim, "status.allocation.devices.results"));
-         mp_iter_next(&it);)
+    mp_each(it, mp_path(claim, "status.allocation.devices.results"))
         record_list_add(
             &results, RECORD(FIELD_COPY("request", it.value), FIELD_COPY("driver", it.value),
                              FIELD_COPY("pool", it.value), FIELD_COPY("device", it.value),
@@ -23,7 +22,7 @@ bool claim_record_is_valid(struct mp record)
 {
     struct uid uid;
     struct mp pods = mp_get(record, "pods");
-    for (struct mp_iter it = mp_items(pods); mp_iter_next(&it);)
+    mp_each(it, pods)
         if (!uid_parse(claim_text(it.value, "uid"), &uid)) return false;
     return pods.type == MP_ARRAY && pods.count && uid_parse(claim_text(record, "uid"), &uid) &&
            !name_check_dns_label(claim_text(record, "namespace")) &&
@@ -38,8 +37,7 @@ static struct doc *record_with_pods(struct mp record, const struct record_list *
 struct doc *claim_record_with_pod(struct mp record, const struct device_pod *pod, struct str entry)
 {
     record_list_auto struct record_list pods = {0};
-    for (struct mp_iter it = mp_items(mp_get(record, "pods")); mp_iter_next(&it);)
-        record_list_add(&pods, FIELD_VALUE(NULL, it.value));
+    mp_each(it, mp_get(record, "pods")) record_list_add(&pods, FIELD_VALUE(NULL, it.value));
     if (!claim_record_has_pod(record, pod->uid, entry))
         record_list_add(&pods, RECORD(FIELD_TEXT("uid", pod->uid), FIELD_TEXT("name", pod->name),
                                       FIELD_TEXT("entry", entry)));
@@ -49,7 +47,7 @@ struct doc *claim_record_with_pod(struct mp record, const struct device_pod *pod
 struct doc *claim_record_without_pod(struct mp record, const char *pod_uid)
 {
     record_list_auto struct record_list pods = {0};
-    for (struct mp_iter it = mp_items(mp_get(record, "pods")); mp_iter_next(&it);)
+    mp_each(it, mp_get(record, "pods"))
         if (!mp_is(mp_get(it.value, "uid"), pod_uid))
             record_list_add(&pods, FIELD_VALUE(NULL, it.value));
     return record_with_pods(record, &pods);
@@ -57,7 +55,7 @@ struct doc *claim_record_without_pod(struct mp record, const char *pod_uid)
 
 bool claim_record_has_pod(struct mp record, const char *pod_uid, struct str entry)
 {
-    for (struct mp_iter it = mp_items(mp_get(record, "pods")); mp_iter_next(&it);)
+    mp_each(it, mp_get(record, "pods"))
         if (mp_is(mp_get(it.value, "uid"), pod_uid) &&
             (!entry.n || str_eq(claim_text(it.value, "entry"), entry)))
             return true;
@@ -92,7 +90,7 @@ static int admits_same_name(struct mp record, struct mp claim, struct error *err
                          STR_ARGS(claim_text(record, "name")), STR_ARGS(claim_text(record, "uid")),
                          STR_ARGS(claim_text(mp_at(mp_get(record, "pods"), 0), "name")));
     bool same = mp_same(mp_get(record, "results"), doc_path(now, "results"));
-    for (struct mp_iter it = mp_items(mp_get(record, "pods")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(record, "pods")) {
         struct uid uid;
         if (same && uid_parse(claim_text(it.value, "uid"), &uid) &&
             claim_consumers_name_pod(mp_path(claim, "status.reservedFor"), &uid))
@@ -109,8 +107,8 @@ int claim_record_admits(struct mp record, struct mp claim, struct error *err)
     struct mp wanted = mp_path(claim, "status.allocation.devices.results");
     if (texts_match(record, metadata, "namespace") && texts_match(record, metadata, "name"))
         return admits_same_name(record, claim, err);
-    for (struct mp_iter held = mp_items(mp_get(record, "results")); mp_iter_next(&held);) {
-        for (struct mp_iter it = mp_items(wanted); mp_iter_next(&it);) {
+    mp_each(held, mp_get(record, "results")) {
+        mp_each(it, wanted) {
             if (!results_collide(held.value, it.value)) continue;
             /* The UID reveals nothing about a pod in another namespace. */
             return error_set(
@@ -143,7 +141,7 @@ void claim_record_each_device(struct mp record, struct mp use, held_device_fn *f
     struct str request = claim_text(use, "request");
     mem_auto char *resource = mem_printf("claim:%.*s%s%.*s", STR_ARGS(claim_text(use, "name")),
                                          request.n ? "/" : "", STR_ARGS(request));
-    for (struct mp_iter it = mp_items(mp_get(record, "devices")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(record, "devices")) {
         if (!device_serves(it.value, request)) continue;
         struct mp_iter cdi = mp_items(mp_get(it.value, "cdi"));
         struct str share = claim_text(it.value, "shareID");

@@ -106,10 +106,8 @@ static struct mp container_uses(const struct device_pod *pod, struct mp containe
 {
     struct mp own = mp_path(container, "resources.claims");
     if (pod->extended_claim.type != MP_MAP) return own;
-    for (struct mp_iter it = mp_items(own); mp_iter_next(&it);)
-        record_list_add(uses, FIELD_VALUE(NULL, it.value));
-    for (struct mp_iter it = mp_items(mp_get(pod->extended_claim, "requestMappings"));
-         mp_iter_next(&it);)
+    mp_each(it, own) record_list_add(uses, FIELD_VALUE(NULL, it.value));
+    mp_each(it, mp_get(pod->extended_claim, "requestMappings"))
         if (str_eq(claim_text(it.value, "containerName"), claim_text(container, "name")))
             record_list_add(uses,
                             RECORD(FIELD_TEXT("name", EXTENDED_CLAIM_ENTRY),
@@ -121,7 +119,7 @@ static void claims_each_device(void *ctx, const struct device_pod *pod, struct m
                                held_device_fn *fn, void *arg)
 {
     record_list_auto struct record_list uses = {0};
-    for (struct mp_iter it = mp_items(container_uses(pod, container, &uses)); mp_iter_next(&it);) {
+    mp_each(it, container_uses(pod, container, &uses)) {
         doc_auto struct doc *record = dra_claim_of_pod(ctx, pod->uid, claim_text(it.value, "name"));
         if (record) claim_record_each_device(doc_root(record), it.value, fn, arg);
     }
@@ -167,7 +165,7 @@ static int claims_edit(void *ctx, const struct device_pod *pod, struct mp contai
     const char *reason;
     bool known = true;
     record_list_auto struct record_list uses = {0};
-    for (struct mp_iter it = mp_items(container_uses(pod, container, &uses)); mp_iter_next(&it);) {
+    mp_each(it, container_uses(pod, container, &uses)) {
         doc_auto struct doc *record = dra_claim_of_pod(ctx, pod->uid, claim_text(it.value, "name"));
         known &= mp_get(doc_root(record), "devices").type == MP_ARRAY;
     }
@@ -213,7 +211,7 @@ static int claims_release(void *ctx, const char *uid, struct error *err)
     pthread_mutex_unlock(&d->lock);
     if (!records.count) return 0;
     int first = 0;
-    for (struct mp_iter it = mp_items(record_list_end(&records)); mp_iter_next(&it);) {
+    mp_each(it, record_list_end(&records)) {
         int rc = claim_release(d, it.value, uid, first ? NULL : err);
         if (!first) first = rc;
     }
@@ -232,8 +230,7 @@ static void claims_each_pod(void *ctx, void (*fn)(void *arg, struct str uid), vo
     const struct dra_claim *c;
     pthread_mutex_lock(&d->lock);
     for (size_t i = 0; (c = map_next(&d->claims, &i));)
-        for (struct mp_iter it = mp_items(mp_get(doc_root(c->record), "pods")); mp_iter_next(&it);)
-            fn(arg, claim_text(it.value, "uid"));
+        mp_each(it, mp_get(doc_root(c->record), "pods")) fn(arg, claim_text(it.value, "uid"));
     pthread_mutex_unlock(&d->lock);
 }
 

@@ -43,7 +43,7 @@ void huge_pages_put(const char *dir, struct buf *out)
 int64_t huge_pages_total(struct mp sizes)
 {
     int64_t total = 0, amount;
-    for (struct mp_iter it = mp_items(sizes); mp_iter_next(&it);)
+    mp_each(it, sizes)
         if (quantity_value(mp_str(it.value), &amount)) total += amount;
     return total;
 }

@@ -55,7 +55,7 @@ int join_save_ca(struct mp answer, const char *ca_file, struct error *err)
 
 static bool is_own_address(struct mp masters, const char *address)
 {
-    for (struct mp_iter it = mp_items(masters); mp_iter_next(&it);)
+    mp_each(it, masters)
         if (mp_is(mp_get(it.value, "api"), address)) return true;
     return false;
 }
@@ -66,7 +66,7 @@ int join_save_masters(struct mp answer, const char *joined_at, const char *maste
     buf_auto struct buf text = BUF_INIT;
     struct mp masters = mp_get(answer, "masters");
     struct known_masters before = {0};
-    for (struct mp_iter it = mp_items(masters); mp_iter_next(&it);) {
+    mp_each(it, masters) {
         struct str api = mp_str(mp_get(it.value, "api")), node = mp_str(mp_get(it.value, "node"));
         if (api.n && node.n) buf_printf(&text, "%.*s %.*s\n", STR_ARGS(api), STR_ARGS(node));
     }
@@ -74,7 +74,7 @@ int join_save_masters(struct mp answer, const char *joined_at, const char *maste
     struct str cluster = mp_str(mp_get(answer, "address"));
     if (cluster.n) buf_printf(&text, "%.*s cluster\n", STR_ARGS(cluster));
     unsigned sites = 0;
-    for (struct mp_iter it = mp_items(mp_path(answer, "sites.addresses")); mp_iter_next(&it);) {
+    mp_each(it, mp_path(answer, "sites.addresses")) {
         struct str address = mp_str(it.value);
         if (address.n && !str_eq(address, cluster) && sites++ < KNOWN_SITES_MAX)
             buf_printf(&text, "%.*s site\n", STR_ARGS(address));

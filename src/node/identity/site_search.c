@@ -13,7 +13,7 @@ static void search_add(struct search_addresses *list, struct mp address)
 static void search_replace(struct search_addresses *list, struct mp addresses)
 {
     list->count = 0;
-    for (struct mp_iter it = mp_items(addresses); mp_iter_next(&it);) search_add(list, it.value);
+    mp_each(it, addresses) search_add(list, it.value);
 }
 
 static struct branch_path search_branch(struct mp answer)
@@ -57,8 +57,7 @@ void site_search_note_answer(struct site_search *s, const char *address, struct 
     search_replace(&s->silent, mp_path(answer, "sites.silent"));
     if (s->is_misinformed) return;
     search_replace(&s->home, mp_path(answer, "sites.addresses"));
-    for (struct mp_iter it = mp_items(mp_get(answer, "masters")); mp_iter_next(&it);)
-        search_add(&s->home, mp_get(it.value, "api"));
+    mp_each(it, mp_get(answer, "masters")) search_add(&s->home, mp_get(it.value, "api"));
     if (relation == BRANCH_DESCENDANT || (s->is_refusing && !is_from_standby(answer)))
         s->found = istr_of(address);
 }

@@ -90,7 +90,7 @@ static void port_add(struct node_host_ports *h, const struct host_ports_pod *pod
 static void container_add(struct node_host_ports *h, const struct host_ports_pod *pod,
                           struct mp container)
 {
-    for (struct mp_iter it = mp_items(mp_get(container, "ports")); mp_iter_next(&it);)
+    mp_each(it, mp_get(container, "ports"))
         for (unsigned k = 0; k < 2; k++) port_add(h, pod, it.value, pod->ips[k]);
 }
 
@@ -98,9 +98,8 @@ bool node_host_ports_add(struct node_host_ports *h, const struct host_ports_pod 
 {
     if (mp_bool(mp_get(pod->spec, "hostNetwork"), false)) return false;
     pthread_mutex_lock(&h->lock);
-    for (struct mp_iter it = mp_items(mp_get(pod->spec, "containers")); mp_iter_next(&it);)
-        container_add(h, pod, it.value);
-    for (struct mp_iter it = mp_items(mp_get(pod->spec, "initContainers")); mp_iter_next(&it);)
+    mp_each(it, mp_get(pod->spec, "containers")) container_add(h, pod, it.value);
+    mp_each(it, mp_get(pod->spec, "initContainers"))
         if (container_is_sidecar(it.value)) container_add(h, pod, it.value);
     bool changed = h->changed;
     pthread_mutex_unlock(&h->lock);

@@ -43,15 +43,15 @@ static const char *foreign_reference(struct mp spec)
 {
     if (mp_str(mp_get(spec, "serviceAccountName")).n) return "a service account";
     if (mp_items(mp_get(spec, "resourceClaims")).left) return "resourceClaims";
-    for (struct mp_iter it = mp_items(mp_get(spec, "volumes")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(spec, "volumes")) {
         static const char *const kinds[] = {"configMap", "secret", "projected",
                                             "persistentVolumeClaim", "ephemeral"};
         for (size_t i = 0; i < COUNT_OF(kinds); i++)
             if (mp_get(it.value, kinds[i]).type == MP_MAP) return kinds[i];
     }
-    for (struct mp_iter c = mp_items(mp_get(spec, "containers")); mp_iter_next(&c);) {
+    mp_each(c, mp_get(spec, "containers")) {
         if (mp_items(mp_get(c.value, "envFrom")).left) return "envFrom";
-        for (struct mp_iter it = mp_items(mp_get(c.value, "env")); mp_iter_next(&it);) {
+        mp_each(it, mp_get(c.value, "env")) {
             struct mp from = mp_get(it.value, "valueFrom");
             if (mp_get(from, "configMapKeyRef").type == MP_MAP) return "configMapKeyRef";
             if (mp_get(from, "secretKeyRef").type == MP_MAP) return "secretKeyRef";

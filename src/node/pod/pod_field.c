@@ -123,7 +123,7 @@ static void put_map_lines(struct mp map, struct buf *out)
     if (map.type != MP_MAP || !map.count) return;
     mem_auto struct mp_iter *items = mem_alloc(map.count * sizeof *items);
     size_t n = 0;
-    for (struct mp_iter it = mp_items(map); mp_iter_next(&it);) items[n++] = it;
+    mp_each(it, map) items[n++] = it;
     qsort(items, n, sizeof *items, compare_keys);
     for (size_t i = 0; i < n; i++) {
         buf_printf(out, "%s%.*s=", i ? "\n" : "", STR_ARGS(items[i].key));

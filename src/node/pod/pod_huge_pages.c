@@ -13,7 +13,7 @@ struct page_search {
 
 static void search_limits(struct page_search *s, struct mp limits)
 {
-    for (struct mp_iter it = mp_items(limits); mp_iter_next(&it);) {
+    mp_each(it, limits) {
         int64_t page = huge_page_size(it.key);
         if (!page || (s->wanted && page != s->wanted)) continue;
         s->is_ambiguous |= s->found && s->found != page;
@@ -27,9 +27,9 @@ static struct page_search search_pages(struct mp spec, int64_t wanted)
     struct page_search s = {.wanted = wanted};
     search_limits(&s, mp_path(spec, "resources.limits"));
     search_limits(&s, mp_get(spec, "overhead"));
-    for (struct mp_iter it = mp_items(mp_get(spec, "initContainers")); mp_iter_next(&it);)
+    mp_each(it, mp_get(spec, "initContainers"))
         search_limits(&s, mp_path(it.value, "resources.limits"));
-    for (struct mp_iter it = mp_items(mp_get(spec, "containers")); mp_iter_next(&it);)
+    mp_each(it, mp_get(spec, "containers"))
         search_limits(&s, mp_path(it.value, "resources.limits"));
     return s;
 }

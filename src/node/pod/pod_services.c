@@ -76,7 +76,7 @@ static bool tell_service(const struct listener *to, struct mp service)
     struct str ip = mp_str(mp_path(service, "spec.clusterIP"));
     if (!ip.n || str_is(ip, "None")) return false;
     bool first = true;
-    for (struct mp_iter it = mp_items(mp_path(service, "spec.ports")); mp_iter_next(&it);) {
+    mp_each(it, mp_path(service, "spec.ports")) {
         tell_port(to, name, ip, it.value, first);
         first = false;
     }

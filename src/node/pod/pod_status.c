@@ -62,7 +62,7 @@ static void put_unready(const struct pod_worker *w, bool init, struct buf *out)
 /* Returns a message about the first readiness gate that is not satisfied, or NULL if all are. */
 static char *closed_gate(struct mp spec, struct mp told)
 {
-    for (struct mp_iter it = mp_items(mp_get(spec, "readinessGates")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(spec, "readinessGates")) {
         struct mp type = mp_get(it.value, "conditionType");
         struct mp condition = condition_find(mp_get(told, "conditions"), mp_str(type));
         struct str name = mp_str(type), status = mp_str(mp_get(condition, "status"));
@@ -84,7 +84,7 @@ static void add_conditions(struct record_list *conditions, const struct conditio
     for (unsigned i = 0; i < count; i++)
         if (list[i].state->set) add_condition(conditions, &list[i], f->generation);
     bool scheduled = false;
-    for (struct mp_iter it = mp_items(mp_get(told, "conditions")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(told, "conditions")) {
         bool ours = mp_is(mp_get(it.value, "type"), CONDITION_RESIZE_PENDING) ||
                     mp_is(mp_get(it.value, "type"), CONDITION_RESIZE_IN_PROGRESS);
         for (unsigned i = 0; i < count; i++)
@@ -346,7 +346,7 @@ static void put_user(const struct worker_container *c, struct buf *out)
 static void list_mounts(const struct worker_container *c, struct mp container,
                         struct record_list *list)
 {
-    for (struct mp_iter it = mp_items(mp_get(container, "volumeMounts")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(container, "volumeMounts")) {
         bool readonly = mp_bool(mp_get(it.value, "readOnly"), false);
         struct mp mode = mp_get(it.value, "recursiveReadOnly");
         bool recursive =

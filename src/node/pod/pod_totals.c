@@ -38,7 +38,7 @@ static void totals_add(struct totals *t, struct str resource)
 
 static void totals_add_named_in(struct totals *t, struct mp amounts)
 {
-    for (struct mp_iter it = mp_items(amounts); mp_iter_next(&it);) {
+    mp_each(it, amounts) {
         if (!totals_want(t, it.key) || map_get(&t->seen, it.key.p, it.key.n)) continue;
         map_put(&t->seen, it.key.p, it.key.n, t);
         totals_add(t, it.key);
@@ -63,14 +63,13 @@ static void totals_list(struct totals t, struct mp sole)
 {
     static const char *const lists[] = {"containers", "initContainers"};
     if (sole.type == MP_MAP) {
-        for (struct mp_iter it = mp_items(amounts_of(sole, t.side)); mp_iter_next(&it);)
+        mp_each(it, amounts_of(sole, t.side))
             if (totals_want(&t, it.key))
                 record_list_add_pair(t.out, it.key, FIELD_VALUE(NULL, it.value));
         return;
     }
     for (size_t i = 0; i < COUNT_OF(lists); i++)
-        for (struct mp_iter it = mp_items(mp_get(t.spec, lists[i])); mp_iter_next(&it);)
-            totals_add_named_in(&t, amounts_of(it.value, t.side));
+        mp_each(it, mp_get(t.spec, lists[i])) totals_add_named_in(&t, amounts_of(it.value, t.side));
     totals_add_named_in(&t, amounts_of(t.spec, t.side));
     totals_add_named_in(&t, mp_get(t.spec, "overhead"));
     map_free(&t.seen);

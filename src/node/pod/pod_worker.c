@@ -31,12 +31,12 @@ void pod_worker_init(struct pod_worker *w, struct mp spec)
     *w = (struct pod_worker){0};
     int64_t grace_s = mp_i64(mp_get(spec, "terminationGracePeriodSeconds"), 30);
     w->spec_grace_ms = seconds_to_ms(grace_s);
-    for (struct mp_iter it = mp_items(mp_get(spec, "initContainers")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(spec, "initContainers")) {
         bool stays = mp_is(mp_get(it.value, "restartPolicy"), "Always");
         worker_add_container(w, spec, it.value, stays ? CONTAINER_SIDECAR : CONTAINER_INIT);
     }
     w->init_count = w->count;
-    for (struct mp_iter it = mp_items(mp_get(spec, "containers")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(spec, "containers")) {
         worker_add_container(w, spec, it.value, CONTAINER_MAIN);
     }
     w->main_count = w->count - w->init_count;
@@ -77,7 +77,7 @@ static void container_take_image(struct worker_container *c, struct str image)
 
 static void worker_take_images(struct pod_worker *w, struct mp list)
 {
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+    mp_each(it, list) {
         struct worker_container *c = worker_find(w, mp_str(mp_get(it.value, "name")));
         if (c) container_take_image(c, mp_str(mp_get(it.value, "image")));
     }
@@ -88,7 +88,7 @@ void pod_worker_update(struct pod_worker *w, struct mp spec)
     worker_take_images(w, mp_get(spec, "initContainers"));
     worker_take_images(w, mp_get(spec, "containers"));
     pod_worker_resize(w, spec);
-    for (struct mp_iter it = mp_items(mp_get(spec, "ephemeralContainers")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(spec, "ephemeralContainers")) {
         if (!worker_find(w, mp_str(mp_get(it.value, "name"))))
             worker_add_container(w, spec, it.value, CONTAINER_EPHEMERAL);
     }

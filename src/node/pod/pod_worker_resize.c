@@ -42,7 +42,7 @@ static bool allocation_take(struct worker_sizes *sizes, struct worker_resources 
 static void container_take_policy(struct worker_container *c, struct mp policies)
 {
     memset(c->restarts_to_resize, 0, sizeof c->restarts_to_resize);
-    for (struct mp_iter it = mp_items(policies); mp_iter_next(&it);)
+    mp_each(it, policies)
         for (unsigned i = 0; i < RESIZABLE_COUNT; i++)
             if (mp_is(mp_get(it.value, "resourceName"), resizable_names[i]))
                 c->restarts_to_resize[i] =

@@ -249,7 +249,7 @@ void pod_worker_restore_counts(struct pod_worker *w, struct mp status)
 {
     static const char *const lists[] = {"initContainerStatuses", "containerStatuses"};
     for (size_t k = 0; k < 2; k++) {
-        for (struct mp_iter it = mp_items(mp_get(status, lists[k])); mp_iter_next(&it);) {
+        mp_each(it, mp_get(status, lists[k])) {
             for (unsigned i = 0; i < w->init_count + w->main_count; i++)
                 if (mp_is(mp_get(it.value, "name"), w->containers[i].name))
                     container_recall(&w->containers[i], it.value);

@@ -126,7 +126,7 @@ static bool headers_write(const struct probe_call *call, const struct probe_url 
                           struct mp given, struct buf *out)
 {
     bool host = false, agent = false, accept = false;
-    for (struct mp_iter it = mp_items(given); mp_iter_next(&it);) {
+    mp_each(it, given) {
         struct str name = mp_str(mp_get(it.value, "name")),
                    value = mp_str(mp_get(it.value, "value"));
         if (!is_header_name(name) || !is_header_value(value)) return false;
@@ -296,7 +296,7 @@ static enum probe_result run_exec(const struct probe_call *call, struct mp actio
     request.container_id = (char *)call->container_id;
     request.timeout = (call->timeout_ms + 999) / 1000;
     request.cmd = mem_zalloc(((size_t)command.count + 1) * sizeof *request.cmd);
-    for (struct mp_iter it = mp_items(command); mp_iter_next(&it);) {
+    mp_each(it, command) {
         struct str word = mp_str(it.value);
         request.cmd[request.n_cmd++] = mem_strndup(word.n ? word.p : "", word.n);
     }

@@ -96,9 +96,9 @@ static char *expanded(const struct container_plan *plan, struct arena *arena, st
 static void add_command(const struct container_plan *plan, struct arena *arena,
                         Cri__ContainerConfig *config)
 {
-    for (struct mp_iter it = mp_items(mp_get(plan->container, "command")); mp_iter_next(&it);)
+    mp_each(it, mp_get(plan->container, "command"))
         CONFIG_ADD(arena, config, command, expanded(plan, arena, it.value));
-    for (struct mp_iter it = mp_items(mp_get(plan->container, "args")); mp_iter_next(&it);)
+    mp_each(it, mp_get(plan->container, "args"))
         CONFIG_ADD(arena, config, args, expanded(plan, arena, it.value));
 }
 
@@ -242,7 +242,7 @@ static int check_support(const struct container_plan *plan, struct error *err)
         !(plan->sandbox.features & NODE_STRICT_GROUPS))
         return error_set(err, E_UNSUPPORTED,
                          "SupplementalGroupsPolicy=Strict is not supported in this node");
-    for (struct mp_iter it = mp_items(mp_get(plan->container, "volumeMounts")); mp_iter_next(&it);)
+    mp_each(it, mp_get(plan->container, "volumeMounts"))
         if (mp_is(mp_get(it.value, "recursiveReadOnly"), "Enabled") &&
             !(plan->sandbox.features & NODE_RECURSIVE_READ_ONLY)) {
             struct str name = mp_str(mp_get(it.value, "name"));

@@ -106,11 +106,9 @@ static void use_cluster(const struct sandbox_plan *plan, struct arena *arena, Cr
 
 static void add_own(struct arena *arena, Cri__DNSConfig *dns, struct mp own)
 {
-    for (struct mp_iter it = mp_items(mp_get(own, "nameservers")); mp_iter_next(&it);)
-        add_server(arena, dns, mp_str(it.value));
-    for (struct mp_iter it = mp_items(mp_get(own, "searches")); mp_iter_next(&it);)
-        add_search(arena, dns, mp_str(it.value));
-    for (struct mp_iter it = mp_items(mp_get(own, "options")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(own, "nameservers")) add_server(arena, dns, mp_str(it.value));
+    mp_each(it, mp_get(own, "searches")) add_search(arena, dns, mp_str(it.value));
+    mp_each(it, mp_get(own, "options")) {
         struct str name = mp_str(mp_get(it.value, "name")),
                    value = mp_str(mp_get(it.value, "value"));
         struct buf buf_auto text = BUF_INIT;

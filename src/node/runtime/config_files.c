@@ -58,10 +58,10 @@ static void put_aliases(struct mp aliases, struct buf *out)
 {
     if (aliases.type != MP_ARRAY || !aliases.count) return;
     buf_puts(out, "\n# Entries added by HostAliases.\n");
-    for (struct mp_iter it = mp_items(aliases); mp_iter_next(&it);) {
+    mp_each(it, aliases) {
         struct str ip = mp_str(mp_get(it.value, "ip"));
         buf_printf(out, "%.*s", STR_ARGS(ip));
-        for (struct mp_iter name = mp_items(mp_get(it.value, "hostnames")); mp_iter_next(&name);)
+        mp_each(name, mp_get(it.value, "hostnames"))
             buf_printf(out, "\t%.*s", (int)mp_str(name.value).n, mp_str(name.value).p);
         buf_putc(out, '\n');
     }

@@ -52,12 +52,12 @@ static int64_t amount_of_containers(struct mp spec, const char *side, const char
 {
     int64_t sum = 0, sidecars = 0, most = 0;
     *all = true;
-    for (struct mp_iter it = mp_items(mp_get(spec, "containers")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(spec, "containers")) {
         int64_t one = amount_in(mp_get(it.value, "resources"), side, resource);
         *all &= one > 0;
         sum = sum_or_most(sum, one);
     }
-    for (struct mp_iter it = mp_items(mp_get(spec, "initContainers")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(spec, "initContainers")) {
         int64_t one = amount_in(mp_get(it.value, "resources"), side, resource);
         int64_t now = sum_or_most(sidecars, one);
         *all &= one > 0;
@@ -100,9 +100,8 @@ static int64_t shared_request(struct mp spec)
     bool ignored;
     int64_t whole = amount_in(mp_get(spec, "resources"), "requests", "memory"), sharers = 0;
     int64_t rest = whole - amount_of_containers(spec, "requests", "memory", &ignored);
-    for (struct mp_iter it = mp_items(mp_get(spec, "containers")); mp_iter_next(&it);) sharers++;
-    for (struct mp_iter it = mp_items(mp_get(spec, "initContainers")); mp_iter_next(&it);)
-        sharers += container_is_sidecar(it.value);
+    mp_each(it, mp_get(spec, "containers")) sharers++;
+    mp_each(it, mp_get(spec, "initContainers")) sharers += container_is_sidecar(it.value);
     return whole && rest > 0 && sharers ? rest / sharers : 0;
 }
 
@@ -110,7 +109,7 @@ static int64_t shared_request(struct mp spec)
 static int64_t least_request(struct mp spec)
 {
     int64_t least = INT64_MAX;
-    for (struct mp_iter it = mp_items(mp_get(spec, "containers")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(spec, "containers")) {
         int64_t one = amount_in(mp_get(it.value, "resources"), "requests", "memory");
         if (one < least) least = one;
     }
@@ -158,14 +157,14 @@ static void add_huge_pages(const struct container_plan *plan, struct arena *aren
 {
     struct mp spec = mp_get(plan->pod->body, "spec");
     struct mp limits = mp_path(plan->container, "resources.limits");
-    for (struct mp_iter it = mp_items(limits); mp_iter_next(&it);) {
+    mp_each(it, limits) {
         int64_t page = huge_page_size(it.key);
         /* Charts often set 0 for a size that the kernel lacks, for which the runtime would find no cgroup file. */
         bool is_absent =
             mp_is(it.value, "0") && mp_get_str(plan->node->huge_pages, it.key).type == MP_END;
         if (page && !is_absent) add_page_limit(arena, r, page, it.value);
     }
-    for (struct mp_iter it = mp_items(plan->node->huge_pages); mp_iter_next(&it);) {
+    mp_each(it, plan->node->huge_pages) {
         int64_t page = huge_page_size(it.key);
         if (mp_get_str(limits, it.key).type == MP_END && pod_huge_pages(spec, page))
             add_page_limit(arena, r, page, mp_get_str(mp_path(spec, "resources.limits"), it.key));

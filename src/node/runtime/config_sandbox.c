@@ -103,7 +103,7 @@ static bool is_mapped(const Cri__SandboxConfig *config, const Cri__PortMapping *
 
 static void add_ports(struct arena *arena, struct mp container, Cri__SandboxConfig *config)
 {
-    for (struct mp_iter it = mp_items(mp_get(container, "ports")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(container, "ports")) {
         struct mp protocol = mp_get(it.value, "protocol");
         int64_t host_port = mp_i64(mp_get(it.value, "hostPort"), 0);
         if (host_port <= 0) continue;
@@ -122,9 +122,8 @@ static void add_ports(struct arena *arena, struct mp container, Cri__SandboxConf
 static void add_all_ports(struct arena *arena, struct mp spec, Cri__SandboxConfig *config)
 {
     if (mp_bool(mp_get(spec, "hostNetwork"), false)) return;
-    for (struct mp_iter it = mp_items(mp_get(spec, "containers")); mp_iter_next(&it);)
-        add_ports(arena, it.value, config);
-    for (struct mp_iter it = mp_items(mp_get(spec, "initContainers")); mp_iter_next(&it);)
+    mp_each(it, mp_get(spec, "containers")) add_ports(arena, it.value, config);
+    mp_each(it, mp_get(spec, "initContainers"))
         if (container_is_sidecar(it.value)) add_ports(arena, it.value, config);
 }
 
@@ -134,7 +133,7 @@ static bool any_is_privileged(struct mp spec)
 {
     static const char *const lists[] = {"containers", "initContainers", "ephemeralContainers"};
     for (unsigned i = 0; i < 3; i++)
-        for (struct mp_iter it = mp_items(mp_get(spec, lists[i])); mp_iter_next(&it);)
+        mp_each(it, mp_get(spec, lists[i]))
             if (mp_bool(mp_path(it.value, "securityContext.privileged"), false)) return true;
     return false;
 }
@@ -166,7 +165,7 @@ static Cri__SandboxLinux *sandbox_linux(const struct sandbox_plan *plan, struct 
     struct mp sysctls = mp_path(plan->pod->body, "spec.securityContext.sysctls");
     l->cgroup_parent = arena_text(arena, str_of(plan->cgroup_parent));
     l->security_context = sandbox_security(plan, arena);
-    for (struct mp_iter it = mp_items(sysctls); mp_iter_next(&it);) {
+    mp_each(it, sysctls) {
         const char *name = sysctl_name(arena, mp_str(mp_get(it.value, "name")));
         struct str value = mp_str(mp_get(it.value, "value"));
         CONFIG_ADD(arena, l, sysctls, config_entry(arena, str_of(name), value));
@@ -203,7 +202,7 @@ static void add_labels(const struct sandbox_plan *plan, struct arena *arena,
     const struct pod_context *pod = plan->pod;
     struct mp labels = mp_path(pod->body, "metadata.labels");
     struct mp annotations = mp_path(pod->body, "metadata.annotations");
-    for (struct mp_iter it = mp_items(labels); mp_iter_next(&it);)
+    mp_each(it, labels)
         if (!str_starts(it.key, "io.kubernetes.pod."))
             CONFIG_ADD(arena, config, labels, config_entry(arena, it.key, mp_str(it.value)));
     CONFIG_ADD(arena, config, labels,
@@ -211,7 +210,7 @@ static void add_labels(const struct sandbox_plan *plan, struct arena *arena,
     CONFIG_ADD(arena, config, labels,
                config_entry(arena, STR("io.kubernetes.pod.namespace"), pod->ns));
     CONFIG_ADD(arena, config, labels, config_entry(arena, STR("io.kubernetes.pod.uid"), pod->uid));
-    for (struct mp_iter it = mp_items(annotations); mp_iter_next(&it);)
+    mp_each(it, annotations)
         CONFIG_ADD(arena, config, annotations, config_entry(arena, it.key, mp_str(it.value)));
 }
 

@@ -49,7 +49,7 @@ int64_t *config_groups(struct mp spec, struct arena *arena, size_t *count)
     int64_t *groups = arena_array(arena, int64_t, 1 + (more.type == MP_ARRAY ? more.count : 0));
     *count = 0;
     if (fs_group.type == MP_INT) groups[(*count)++] = fs_group.i;
-    for (struct mp_iter it = mp_items(more); mp_iter_next(&it);)
+    mp_each(it, more)
         if (it.value.type == MP_INT) groups[(*count)++] = it.value.i;
     return groups;
 }
@@ -153,7 +153,7 @@ static int set_capabilities(const struct container_plan *plan, struct arena *are
     s->capabilities = CONFIG_NEW(arena, Cri__Capability, CRI__CAPABILITY__INIT);
     for (unsigned drop = 0; drop < 2; drop++) {
         const char *side = drop ? "drop" : "add";
-        for (struct mp_iter it = mp_items(mp_get(own, side)); mp_iter_next(&it);) {
+        mp_each(it, mp_get(own, side)) {
             struct str text = mp_str(it.value);
             char *name = capability_name(arena, text);
             if (!name)

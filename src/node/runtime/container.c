@@ -120,7 +120,7 @@ static void remove_old_logs(const char *dir, unsigned attempt)
 
 static bool mounts_at(struct mp spec, const char *path)
 {
-    for (struct mp_iter it = mp_items(mp_get(spec, "volumeMounts")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(spec, "volumeMounts")) {
         if (mp_is(mp_get(it.value, "mountPath"), path)) return true;
     }
     return false;

@@ -79,8 +79,8 @@ static bool id_of_config(struct str file, struct layout_image *out)
 
 bool image_archive_lists(struct mp manifest, const char *full, struct layout_image *out)
 {
-    for (struct mp_iter image = mp_items(manifest); mp_iter_next(&image);)
-        for (struct mp_iter it = mp_items(mp_get(image.value, "RepoTags")); mp_iter_next(&it);)
+    mp_each(image, manifest)
+        mp_each(it, mp_get(image.value, "RepoTags"))
             if (mp_str(it.value).n && image_name_is_tag(full, mp_str(it.value)))
                 return id_of_config(mp_str(mp_get(image.value, "Config")), out);
     return false;
@@ -88,7 +88,7 @@ bool image_archive_lists(struct mp manifest, const char *full, struct layout_ima
 
 static bool has_names(const struct archive *one)
 {
-    for (struct mp_iter it = mp_items(mp_read_buf(&one->manifest)); mp_iter_next(&it);)
+    mp_each(it, mp_read_buf(&one->manifest))
         if (mp_str(mp_at(mp_get(it.value, "RepoTags"), 0)).n) return true;
     return mp_get(mp_read_buf(&one->index), "manifests").type == MP_ARRAY;
 }

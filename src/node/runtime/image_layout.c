@@ -134,7 +134,7 @@ int layout_find_in_index(const char *layout, struct mp index, const char *full,
                          struct layout_image *out, struct error *err)
 {
     struct str wanted = image_name_digest(full);
-    for (struct mp_iter it = mp_items(mp_get(index, "manifests")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(index, "manifests")) {
         struct str digest = mp_str(mp_get(it.value, "digest"));
         bool named = wanted.n ? str_eq(wanted, digest) : entry_is_called(it.value, full);
         if (named && fits_machine(it.value)) return manifest_open(layout, digest, 0, out, err);
@@ -165,8 +165,7 @@ static char **blobs_list(const struct layout_image *image, struct mp manifest, s
     size_t n = 0;
     names[n++] = blob_name(str_of(image->manifest));
     names[n++] = blob_name(str_of(image->id));
-    for (struct mp_iter it = mp_items(layers); mp_iter_next(&it);)
-        names[n++] = blob_name(mp_str(mp_get(it.value, "digest")));
+    mp_each(it, layers) names[n++] = blob_name(mp_str(mp_get(it.value, "digest")));
     *count = n;
     return names;
 }

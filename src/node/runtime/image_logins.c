@@ -69,8 +69,7 @@ static void secret_read(const struct pod_context *pod, struct str name, struct i
             continue;
         struct mp entries = mp_read_buf(&config);
         if (forms[i].below) entries = mp_get(entries, forms[i].below);
-        for (struct mp_iter it = mp_items(entries); mp_iter_next(&it);)
-            login_add(l, it.key, it.value);
+        mp_each(it, entries) login_add(l, it.key, it.value);
     }
 }
 
@@ -134,8 +133,7 @@ void image_logins_find(const struct pod_context *pod, const char *full, struct i
 {
     *out = (struct image_logins){0};
     struct mp secrets = mp_path(pod->body, "spec.imagePullSecrets");
-    for (struct mp_iter it = mp_items(secrets); mp_iter_next(&it);)
-        secret_read(pod, mp_str(mp_get(it.value, "name")), out);
+    mp_each(it, secrets) secret_read(pod, mp_str(mp_get(it.value, "name")), out);
     if (!out->count) return;
     qsort(out->items, out->count, sizeof *out->items, compare_places);
     bool fits = false;

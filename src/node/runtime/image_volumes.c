@@ -119,7 +119,7 @@ int image_volumes_mount(const struct image_volume_request *request, const char *
                         struct error *err)
 {
     struct mp volumes = mp_path(request->environment->context.body, "spec.volumes");
-    for (struct mp_iter it = mp_items(volumes); mp_iter_next(&it);) {
+    mp_each(it, volumes) {
         struct str name = mp_str(mp_get(it.value, "name"));
         struct mp source = mp_get(it.value, "image");
         if (source.type != MP_MAP || name_check_dns_label(name) ||

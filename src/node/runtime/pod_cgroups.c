@@ -34,7 +34,7 @@ int runtime_limit_huge_pages(const struct runtime *r, const struct pod_context *
 {
     struct buf buf_auto path = BUF_INIT;
     runtime_pod_cgroup(r, pod, &path);
-    for (struct mp_iter it = mp_items(r->offer.huge_pages); mp_iter_next(&it);) {
+    mp_each(it, r->offer.huge_pages) {
         if (mp_is(it.value, "0")) continue;
         int64_t page = huge_page_size(it.key);
         int64_t limit = pod_huge_pages(mp_get(pod->body, "spec"), page);

@@ -89,7 +89,7 @@ static int services_get(struct node_api *api, const char *path, struct record_li
         struct str why = mp_str(mp_get(root, "message"));
         return error_set(err, E_IO, "%.*s", (int)why.n, why.n ? why.p : "no answer");
     }
-    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);) pod_services_add(it.value, out);
+    mp_each(it, items) pod_services_add(it.value, out);
     if (items.type != MP_ARRAY) pod_services_add(root, out);
     return 0;
 }

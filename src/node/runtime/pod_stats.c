@@ -97,7 +97,7 @@ const struct pod_disk *pod_disks_find(const struct pod_disks *list, enum pod_dis
 static void add_logs(const char *log_dir, struct mp containers, struct pod_disks *out)
 {
     struct fs_usage usage;
-    for (struct mp_iter it = mp_items(containers); mp_iter_next(&it);) {
+    mp_each(it, containers) {
         struct str name = mp_str(mp_get(it.value, "name"));
         mem_auto char *dir = mem_printf("%s/%.*s", log_dir, STR_ARGS(name));
         if (!name_check_dns_label(name) && fs_measure_tree(dir, false, &usage))

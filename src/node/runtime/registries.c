@@ -59,7 +59,7 @@ static int check_mirror(struct mp mirror, const char *where, struct error *err)
     if (endpoints.type != MP_ARRAY || !endpoints.count || endpoints.count > REGISTRY_MIRRORS_MAX)
         return error_set(err, E_INVALID, "%sendpoint must list 1 to %d URLs", where,
                          REGISTRY_MIRRORS_MAX);
-    for (struct mp_iter it = mp_items(endpoints); mp_iter_next(&it);)
+    mp_each(it, endpoints)
         if (!endpoint_split(mp_str(it.value), &host))
             return error_set(err, E_INVALID,
                              "%sendpoint must have URLs such as https://HOST:PORT; a password "
@@ -110,7 +110,7 @@ static int check_section(struct mp file, const char *name,
     if (section.type == MP_END || section.type == MP_NIL) return 0;
     if (section.type != MP_MAP)
         return error_set(err, E_INVALID, "%s must be a map whose keys are registries", name);
-    for (struct mp_iter it = mp_items(section); mp_iter_next(&it);) {
+    mp_each(it, section) {
         if (!is_host(it.key) && !(check == check_mirror && str_is(it.key, "*")))
             return error_set(err, E_INVALID,
                              "the keys of %s must be HOST or HOST:PORT, without https:// or a path",

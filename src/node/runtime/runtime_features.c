@@ -43,7 +43,7 @@ void runtime_features_put(const Cri__StatusResponse *status, bool kernel_maps_id
 uint32_t runtime_features_of_handler(struct mp features, const char *handler)
 {
     struct mp own = {0};
-    for (struct mp_iter it = mp_items(mp_get(features, "runtimeHandlers")); mp_iter_next(&it);)
+    mp_each(it, mp_get(features, "runtimeHandlers"))
         if (mp_is(mp_get(it.value, "name"), handler)) own = mp_get(it.value, "features");
     return (mp_bool(mp_path(features, "features.supplementalGroupsPolicy"), false)
                 ? NODE_STRICT_GROUPS

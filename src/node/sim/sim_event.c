@@ -33,7 +33,7 @@ void sim_send_event(struct sim_pod *pod, struct str container, const char *reaso
 void sim_send_events(struct sim_pod *pod, const char *reason, const char *verb)
 {
     struct sim *sim = pod->node->sim;
-    for (struct mp_iter it = mp_items(doc_path(pod->body, "spec.containers")); mp_iter_next(&it);) {
+    mp_each(it, doc_path(pod->body, "spec.containers")) {
         if (!rate_limit_take(&sim->event_rate, uv_now(&sim->loop))) return;
         struct str name = mp_str(mp_get(it.value, "name"));
         mem_auto char *message = mem_printf("%s container %.*s (simulated)", verb, STR_ARGS(name));

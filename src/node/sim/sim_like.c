@@ -51,8 +51,7 @@ int sim_like_read(struct sim_like *like, struct str json, struct error *err)
 static void like_warn_of_labels(const struct sim_like *like, const char *path)
 {
     for (size_t i = 0; i < like->count; i++)
-        for (struct mp_iter it = mp_items(mp_path(like->nodes[i], "metadata.labels"));
-             mp_iter_next(&it);) {
+        mp_each(it, mp_path(like->nodes[i], "metadata.labels")) {
             if (node_restriction_allows_label(it.key)) continue;
             trace_warn("node",
                        "a node may not give itself labels such as %.*s, so new Nodes lack them; to "
@@ -84,7 +83,7 @@ void sim_like_put_body(struct mp node, struct buf *out)
 {
     struct mp spec = mp_get(node, "spec");
     record_list_auto struct record_list labels = {0};
-    for (struct mp_iter it = mp_items(mp_path(node, "metadata.labels")); mp_iter_next(&it);)
+    mp_each(it, mp_path(node, "metadata.labels"))
         if (node_restriction_allows_label(it.key))
             record_list_add_pair(&labels, it.key, FIELD_VALUE(NULL, it.value));
     record_write(out, RECORD(FIELD_MAP("metadata", FIELD_MAP("labels", FIELD_PAIRS(&labels))),

@@ -16,7 +16,7 @@ static unsigned play_ms(struct mp notes, const char *key)
 /* The containers of a simulated pod exit together, and also restart together. */
 static bool any_container_restarts(struct mp spec, int exit_code)
 {
-    for (struct mp_iter it = mp_items(mp_get(spec, "containers")); mp_iter_next(&it);)
+    mp_each(it, mp_get(spec, "containers"))
         if (restart_action(restart_policy_of(it.value, spec),
                            mp_get(it.value, "restartPolicyRules"), exit_code) != ON_EXIT_STAY)
             return true;
@@ -114,10 +114,8 @@ void sim_pod_put_status(const struct sim_pod *pod, struct buf *out)
     buf_auto struct buf requests = BUF_INIT, resources = BUF_INIT;
     pod_totals_put_allocated(spec, &requests);
     pod_totals_put_resources(spec, &resources);
-    for (struct mp_iter it = mp_items(mp_get(spec, "containers")); mp_iter_next(&it);)
-        add_container(pod, &play, it.value, false, &mains);
-    for (struct mp_iter it = mp_items(mp_get(spec, "initContainers")); mp_iter_next(&it);)
-        add_container(pod, &play, it.value, true, &inits);
+    mp_each(it, mp_get(spec, "containers")) add_container(pod, &play, it.value, false, &mains);
+    mp_each(it, mp_get(spec, "initContainers")) add_container(pod, &play, it.value, true, &inits);
     bool ready = runs && is_ready(pod, &play);
     int64_t ready_s = pod->started_s + (ready ? play.ready_ms / 1000 : 0);
     /* The conditions repeat the pod's other timestamps, so they enlarge only the part that pods share in the masters'

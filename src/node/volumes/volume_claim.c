@@ -14,8 +14,7 @@
 
 static bool is_owned_by(struct mp object, struct str uid)
 {
-    for (struct mp_iter it = mp_items(mp_path(object, "metadata.ownerReferences"));
-         mp_iter_next(&it);) {
+    mp_each(it, mp_path(object, "metadata.ownerReferences")) {
         if (mp_bool(mp_get(it.value, "controller"), false) &&
             str_eq(mp_str(mp_get(it.value, "uid")), uid)) {
             return true;

@@ -91,7 +91,7 @@ static int expand_one(const struct volumes *v, const struct volume *vol, volumes
 bool volumes_expand(const struct volumes *v, volumes_event_fn *event, void *ctx)
 {
     bool found = false;
-    for (struct mp_iter it = mp_items(mp_path(v->pod->body, "spec.volumes")); mp_iter_next(&it);) {
+    mp_each(it, mp_path(v->pod->body, "spec.volumes")) {
         struct volume vol = volume_read(it.value);
         if (!v->api || volume_is_readonly(&vol) || !is_static_local(v, &vol)) continue;
         found = true;

@@ -20,7 +20,7 @@ int64_t pod_common_user(struct mp pod)
     int64_t of_pod = mp_i64(mp_path(pod, "spec.securityContext.runAsUser"), NOBODY),
             common = NOBODY;
     for (int i = 0; i < 2; i++) {
-        for (struct mp_iter it = mp_items(mp_path(pod, lists[i])); mp_iter_next(&it);) {
+        mp_each(it, mp_path(pod, lists[i])) {
             int64_t user = mp_i64(mp_path(it.value, "securityContext.runAsUser"), of_pod);
             if (user == NOBODY || (common != NOBODY && common != user)) return NOBODY;
             common = user;

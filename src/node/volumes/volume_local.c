@@ -42,7 +42,7 @@ static int64_t memory_of_pod(struct mp spec)
     const struct str memory = STR("memory");
     bool whole = amount_of_container(spec, "limits", memory).given;
     for (int i = 0; i < 2 && !whole; i++) {
-        for (struct mp_iter it = mp_items(mp_get(spec, lists[i])); mp_iter_next(&it);) {
+        mp_each(it, mp_get(spec, lists[i])) {
             if (!amount_of_container(it.value, "limits", memory).given) return 0;
         }
     }

@@ -198,7 +198,7 @@ static void make_nested(const struct volumes *v, struct str container, struct mp
     struct str path = mp_str(mp_get(mount, "mountPath"));
     struct mp mounts =
         mp_get(named_container(mp_get(v->pod->body, "spec"), container), "volumeMounts");
-    for (struct mp_iter it = mp_items(mounts); mp_iter_next(&it);) {
+    mp_each(it, mounts) {
         struct str part = part_below(path, mp_str(mp_get(it.value, "mountPath")));
         struct volume outer;
         if (!part.n || mp_str(mp_get(it.value, "subPath")).n) continue;

@@ -83,7 +83,7 @@ static void put_options(struct mp options, bool readonly, struct buf *out)
 {
     buf_puts(out, readonly ? "ro" : "rw");
     if (mp_str(options).n) buf_printf(out, ",%.*s", STR_ARGS(options.s));
-    for (struct mp_iter it = mp_items(options); mp_iter_next(&it);) {
+    mp_each(it, options) {
         struct str option = mp_str(it.value);
         if (option.n) buf_printf(out, ",%.*s", STR_ARGS(option));
     }

@@ -203,7 +203,7 @@ static int add_certificate(const struct collection *c, struct mp source, unsigne
 /* No change of the pod announces that such a source has become due, so a failed pass must schedule the next one. */
 static bool has_timed_source(struct mp sources)
 {
-    for (struct mp_iter it = mp_items(sources); mp_iter_next(&it);)
+    mp_each(it, sources)
         if (mp_get(it.value, "serviceAccountToken").type == MP_MAP ||
             mp_get(it.value, "clusterTrustBundle").type == MP_MAP ||
             mp_get(it.value, "podCertificate").type == MP_MAP)

@@ -25,7 +25,7 @@ static int bundles_merge(struct mp source, struct mp list, struct buf *out, stru
     if (rc) return rc;
     mem_auto struct str *pems = mem_alloc((mp_items(list).left + 1) * sizeof *pems);
     size_t count = 0;
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
+    mp_each(it, list)
         if (selector_matches(selector, mp_path(it.value, "metadata.labels")))
             pems[count++] = mp_str(mp_path(it.value, "spec.trustBundle"));
     selector_free(selector);

@@ -25,7 +25,7 @@ struct volume volume_read(struct mp spec)
 {
     struct volume vol = {
         .name = mp_str(mp_get(spec, "name")), .type = STR("emptyDir"), .spec = spec};
-    for (struct mp_iter it = mp_items(spec); mp_iter_next(&it);) {
+    mp_each(it, spec) {
         if (str_is(it.key, "name") || it.value.type != MP_MAP) continue;
         vol.type = it.key;
         vol.source = it.value;
@@ -35,7 +35,7 @@ struct volume volume_read(struct mp spec)
 
 bool volume_find(const struct volumes *v, struct str name, struct volume *out)
 {
-    for (struct mp_iter it = mp_items(mp_path(v->pod->body, "spec.volumes")); mp_iter_next(&it);) {
+    mp_each(it, mp_path(v->pod->body, "spec.volumes")) {
         *out = volume_read(it.value);
         if (str_eq(out->name, name)) return !name_check_dns_label(name);
     }
@@ -50,7 +50,7 @@ static bool container_uses(struct mp container, struct str volume)
 
 static bool any_uses(struct mp containers, struct str volume)
 {
-    for (struct mp_iter it = mp_items(containers); mp_iter_next(&it);)
+    mp_each(it, containers)
         if (container_uses(it.value, volume)) return true;
     return false;
 }
@@ -192,7 +192,7 @@ int volumes_make_rest(const struct volumes *v, struct mp container, struct error
 static bool awaits_masters(const struct volumes *v, const struct volume *vol)
 {
     if (v->pod->needs.count) return false;
-    for (struct mp_iter it = mp_items(mp_get(vol->source, "sources")); mp_iter_next(&it);)
+    mp_each(it, mp_get(vol->source, "sources"))
         if (mp_get(it.value, "configMap").type == MP_MAP ||
             mp_get(it.value, "secret").type == MP_MAP)
             return true;

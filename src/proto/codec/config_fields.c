@@ -49,7 +49,7 @@ int config_check_fields(struct mp map, const struct config_field *fields, const 
         return error_set(err, E_INVALID, "%.*s%s must be a map with fields such as %s",
                          (int)strlen(where) - (*where != 0), where, *where ? "" : "the file",
                          fields->name);
-    for (struct mp_iter it = mp_items(map); mp_iter_next(&it);) {
+    mp_each(it, map) {
         const struct config_field *f = fields;
         while (f->name && !str_is(it.key, f->name)) f++;
         if (!f->name) return refuse_unknown(where, it.key, fields, err);

@@ -34,16 +34,14 @@ struct lookup lookup_map(struct mp map)
 {
     struct lookup l = {0};
     if (map.type == MP_MAP)
-        for (struct mp_iter it = mp_items(map); mp_iter_next(&it);)
-            lookup_add(&l, it.key, it.value);
+        mp_each(it, map) lookup_add(&l, it.key, it.value);
     return l;
 }
 
 struct lookup lookup_texts(struct mp list)
 {
     struct lookup l = {0};
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
-        lookup_add(&l, mp_str(it.value).n ? it.value.s : STR(""), it.value);
+    mp_each(it, list) lookup_add(&l, mp_str(it.value).n ? it.value.s : STR(""), it.value);
     return l;
 }
 

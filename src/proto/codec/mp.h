@@ -78,9 +78,7 @@ static inline struct mp mp_whole(const char *bytes, size_t n)
 /* Returns whether the bytes hold exactly one well-formed value, with nothing after it. */
 bool mp_valid(const void *bytes, size_t n);
 
-/* An iterator over an array (it.value) or a map (it.key and it.value). Any other value has no items. Usage:
- *
- *     for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) ... */
+/* An iterator over an array (it.value) or a map (it.key and it.value). Any other value has no items. */
 struct mp_iter {
     /* The cursor must end exactly where the last item does, because that item is not traversed to find its end. */
     struct mp_cursor c;
@@ -91,6 +89,9 @@ struct mp_iter {
 };
 struct mp_iter mp_items(struct mp container);
 bool mp_iter_next(struct mp_iter *it);
+/* These run the statement for each item of a container, or of the one at a dotted path (mp_path). */
+#define mp_each(it, container)         for (struct mp_iter it = mp_items(container); mp_iter_next(&it);)
+#define mp_path_each(it, root, dotted) mp_each(it, mp_path((root), (dotted)))
 
 /* Returns the value for this key of a map. Its type is MP_END if the key is missing. */
 struct mp mp_get_str(struct mp map, struct str key);

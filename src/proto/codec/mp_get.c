@@ -96,14 +96,14 @@ struct mp mp_path(struct mp root, const char *dotted)
 struct mp mp_at(struct mp array, uint32_t index)
 {
     if (array.type == MP_ARRAY)
-        for (struct mp_iter it = mp_items(array); mp_iter_next(&it);)
+        mp_each(it, array)
             if (index-- == 0) return it.value;
     return (struct mp){0};
 }
 
 bool mp_list_has(struct mp list, struct str text)
 {
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
+    mp_each(it, list)
         if (str_eq(mp_str(it.value), text)) return true;
     return false;
 }

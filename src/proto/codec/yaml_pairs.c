@@ -20,7 +20,7 @@ struct pair *pairs_add(struct pairs *p, struct str key)
 
 static void pairs_merge_map(struct pairs *p, struct mp from)
 {
-    for (struct mp_iter it = mp_items(from); mp_iter_next(&it);) {
+    mp_each(it, from) {
         if (pairs_find(p, it.key)) continue;
         struct pair *pair = pairs_add(p, it.key);
         pair->merged = true;
@@ -34,7 +34,7 @@ bool pairs_merge(struct pairs *p, struct mp from)
 {
     if (from.type == MP_MAP) pairs_merge_map(p, from);
     if (from.type == MP_MAP) return true;
-    for (struct mp_iter it = mp_items(from); mp_iter_next(&it);) {
+    mp_each(it, from) {
         if (it.value.type != MP_MAP) return false;
         pairs_merge_map(p, it.value);
     }

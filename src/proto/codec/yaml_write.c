@@ -63,7 +63,7 @@ static void write_map(struct yaml_writer *w, struct mp map)
     yaml_event_t event;
     yaml_mapping_style_t style = map.count ? YAML_BLOCK_MAPPING_STYLE : YAML_FLOW_MAPPING_STYLE;
     writer_put(w, &event, yaml_mapping_start_event_initialize(&event, NULL, NULL, 1, style));
-    for (struct mp_iter it = mp_items(map); mp_iter_next(&it);) {
+    mp_each(it, map) {
         write_text(w, it.key, true);
         write_value(w, it.value);
     }
@@ -75,7 +75,7 @@ static void write_list(struct yaml_writer *w, struct mp list)
     yaml_event_t event;
     yaml_sequence_style_t style = list.count ? YAML_BLOCK_SEQUENCE_STYLE : YAML_FLOW_SEQUENCE_STYLE;
     writer_put(w, &event, yaml_sequence_start_event_initialize(&event, NULL, NULL, 1, style));
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) write_value(w, it.value);
+    mp_each(it, list) write_value(w, it.value);
     writer_put(w, &event, yaml_sequence_end_event_initialize(&event));
 }
 

@@ -37,7 +37,7 @@ bool erased_entry_open(struct str bytes, struct erased_entry *out)
 
 bool erased_entry_lists_body(const struct erased_entry *e, uint64_t revision)
 {
-    for (struct mp_iter it = mp_items(e->versions); mp_iter_next(&it);)
+    mp_each(it, e->versions)
         if ((uint64_t)mp_i64(mp_at(it.value, 0), 0) == revision)
             return mp_at(it.value, 1).type != MP_NIL;
     return false;

@@ -53,7 +53,7 @@ static bool path_enters(struct str path, struct str key, struct str *rest)
 void field_values(struct mp v, struct str path, struct buf *out)
 {
     struct str rest;
-    for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) {
+    mp_each(it, v) {
         if (v.type == MP_ARRAY)
             field_values(it.value, path, out);
         else if (path_enters(path, it.key, &rest) && !rest.n)
@@ -72,7 +72,7 @@ static void put_without(struct mp v, struct str path, struct buf *out)
         return;
     }
     size_t mark = mp_begin(out);
-    for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) {
+    mp_each(it, v) {
         bool enters = v.type == MP_MAP && path_enters(path, it.key, &rest);
         /* An erased field that is not a string is dropped, because the ERASED_VALUE string would be invalid in its
          * place. */
@@ -133,7 +133,7 @@ struct doc *erasure_keep_body(const struct erasure *e, const struct doc *body)
     buf_auto struct buf rest = BUF_INIT, marked = BUF_INIT;
     if (e->fields.type != MP_ARRAY) put_type(doc_root(body), &rest);
     if (e->fields.type == MP_ARRAY) mp_put(&rest, doc_root(body));
-    for (struct mp_iter it = mp_items(e->fields); mp_iter_next(&it);) {
+    mp_each(it, e->fields) {
         buf_auto struct buf less = BUF_INIT;
         put_without(mp_read_buf(&rest), mp_str(it.value), &less);
         buf_clear(&rest);
@@ -152,7 +152,7 @@ bool erased_wholly(const struct doc *d)
 {
     struct mp root = doc_root(d);
     if (!d->stored) return false;
-    for (struct mp_iter it = mp_items(root); mp_iter_next(&it);)
+    mp_each(it, root)
         if (!str_is(it.key, "metadata") && !str_is(it.key, "apiVersion") && !str_is(it.key, "kind"))
             return false;
     return mp_get(root, "metadata").count <= 1 && mp_path(root, "metadata.annotations").count <= 1;
@@ -162,7 +162,7 @@ bool erased_wholly(const struct doc *d)
 
 static bool has_field(struct mp fields, struct str path)
 {
-    for (struct mp_iter it = mp_items(fields); mp_iter_next(&it);)
+    mp_each(it, fields)
         if (str_eq(mp_str(it.value), path)) return true;
     return false;
 }
@@ -176,7 +176,7 @@ void erasure_base_put(const struct erasure *e, struct str before, struct buf *ou
     mp_put_str(out, e->time);
     size_t mark = mp_begin(out);
     for (struct mp_iter it = mp_items(earlier); mp_iter_next(&it); count++) mp_put(out, it.value);
-    for (struct mp_iter it = mp_items(e->fields); mp_iter_next(&it);) {
+    mp_each(it, e->fields) {
         if (has_field(earlier, mp_str(it.value))) continue;
         mp_put(out, it.value);
         count++;

@@ -298,7 +298,7 @@ static bool unpack_record(struct kept_deltas *d, struct mp record, struct buf *o
         else
             return false;
     }
-    for (struct mp_iter it = mp_items(forgotten); mp_iter_next(&it);) {
+    mp_each(it, forgotten) {
         struct kept_part *part = part_find(d, first + KEPT_PARTS - (uint64_t)mp_i64(it.value, 0));
         if (!part) return false;
         part_forget(d, part);

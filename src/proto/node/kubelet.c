@@ -43,7 +43,7 @@ bool node_runs_older_agent(const struct object *node)
 
 static struct str node_address_of_type(const struct object *node, const char *type)
 {
-    for (struct mp_iter it = mp_items(status_path(node->status, "addresses")); mp_iter_next(&it);)
+    mp_each(it, status_path(node->status, "addresses"))
         if (mp_is(mp_get(it.value, "type"), type)) return mp_str(mp_get(it.value, "address"));
     return (struct str){0};
 }
@@ -97,7 +97,7 @@ static bool container_find(const struct object *pod, struct str name, uint32_t *
     static const char *const lists[] = {"spec.containers", "spec.initContainers"};
     *place = 0;
     for (size_t i = 0; i < COUNT_OF(lists); i++)
-        for (struct mp_iter it = mp_items(doc_path(pod->body, lists[i])); mp_iter_next(&it);) {
+        mp_each(it, doc_path(pod->body, lists[i])) {
             if (str_eq(mp_str(mp_get(it.value, "name")), name)) return true;
             ++*place;
         }
@@ -108,12 +108,12 @@ struct usage_report *kubelet_usage_read(struct mp summary, kubelet_pod_fn *find_
 {
     struct pod_stats all = {0};
     stats_add(&all, mp_get(summary, "node"), (struct uid){0}, 0);
-    for (struct mp_iter p = mp_items(mp_get(summary, "pods")); mp_iter_next(&p);) {
+    mp_each(p, mp_get(summary, "pods")) {
         struct mp reference = mp_get(p.value, "podRef");
         const struct object *pod = find_pod(ctx, mp_str(mp_get(reference, "namespace")),
                                             mp_str(mp_get(reference, "name")));
         if (!pod || !pod_has_uid(pod, mp_str(mp_get(reference, "uid")))) continue;
-        for (struct mp_iter c = mp_items(mp_get(p.value, "containers")); mp_iter_next(&c);) {
+        mp_each(c, mp_get(p.value, "containers")) {
             uint32_t place;
             if (container_find(pod, mp_str(mp_get(c.value, "name")), &place))
                 stats_add(&all, c.value, pod->id->uid, place);

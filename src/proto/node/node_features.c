@@ -63,7 +63,7 @@ const struct node_feature_row *node_features_first(uint32_t set)
 
 static bool any_item_has(struct mp list, const char *field, const char *value)
 {
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
+    mp_each(it, list)
         if (mp_is(mp_get(it.value, field), value)) return true;
     return false;
 }
@@ -73,7 +73,7 @@ static bool env_reads_file(struct mp env)
     /* Lists of variables are long, and searching their bytes is faster than decoding them. */
     if (!env.raw.n || !memmem(env.raw.p, env.raw.n, "fileKeyRef", strlen("fileKeyRef")))
         return false;
-    for (struct mp_iter it = mp_items(env); mp_iter_next(&it);)
+    mp_each(it, env)
         if (mp_path(it.value, "valueFrom.fileKeyRef").type == MP_MAP) return true;
     return false;
 }
@@ -90,7 +90,7 @@ static bool policy_is_own(struct str policy, struct mp spec, bool is_init)
 static uint32_t container_needs(struct mp container, struct mp spec, bool is_init)
 {
     uint32_t set = 0;
-    for (struct mp_iter it = mp_items(container); mp_iter_next(&it);) {
+    mp_each(it, container) {
         if (str_is(it.key, "env")) {
             if (env_reads_file(it.value)) set |= NODE_ENV_FILES;
         } else if (str_is(it.key, "volumeMounts")) {
@@ -111,7 +111,7 @@ static uint32_t volume_needs(struct mp volume)
     uint32_t set = 0;
     if (str_starts(mp_str(mp_path(volume, "emptyDir.medium")), "HugePages"))
         set |= NODE_HUGE_PAGE_VOLUMES;
-    for (struct mp_iter it = mp_items(mp_path(volume, "projected.sources")); mp_iter_next(&it);) {
+    mp_each(it, mp_path(volume, "projected.sources")) {
         if (mp_get(it.value, "clusterTrustBundle").type == MP_MAP) set |= NODE_TRUST_BUNDLES;
         if (mp_get(it.value, "podCertificate").type == MP_MAP) set |= NODE_POD_CERTIFICATES;
     }
@@ -121,14 +121,12 @@ static uint32_t volume_needs(struct mp volume)
 uint32_t node_features_needed(struct mp spec)
 {
     uint32_t set = 0;
-    for (struct mp_iter it = mp_items(spec); mp_iter_next(&it);) {
+    mp_each(it, spec) {
         bool is_init = str_is(it.key, "initContainers");
         if (is_init || str_is(it.key, "containers") || str_is(it.key, "ephemeralContainers")) {
-            for (struct mp_iter one = mp_items(it.value); mp_iter_next(&one);)
-                set |= container_needs(one.value, spec, is_init);
+            mp_each(one, it.value) set |= container_needs(one.value, spec, is_init);
         } else if (str_is(it.key, "volumes")) {
-            for (struct mp_iter one = mp_items(it.value); mp_iter_next(&one);)
-                set |= volume_needs(one.value);
+            mp_each(one, it.value) set |= volume_needs(one.value);
         } else if (str_is(it.key, "securityContext")) {
             if (mp_is(mp_get(it.value, "supplementalGroupsPolicy"), "Strict"))
                 set |= NODE_STRICT_GROUPS;
@@ -153,7 +151,7 @@ uint32_t node_features_above_level(uint32_t set, uint64_t level)
 static uint32_t handlers_offer(struct mp handlers, const char *field, uint32_t bit)
 {
     uint32_t set = 0;
-    for (struct mp_iter it = mp_items(handlers); mp_iter_next(&it);)
+    mp_each(it, handlers)
         if (mp_bool(mp_get(mp_get(it.value, "features"), field), false))
             set |= mp_str(mp_get(it.value, "name")).n ? bit << ANY_HANDLER_SHIFT : bit;
     return set;

@@ -13,13 +13,12 @@ bool plugin_resource_is_valid(struct str name)
 void plugin_resources_put_message(struct mp capacity, struct buf *out)
 {
     buf_puts(out, "device plugins manage these resources:");
-    for (struct mp_iter it = mp_items(capacity); mp_iter_next(&it);)
-        buf_printf(out, " %.*s", STR_ARGS(it.key));
+    mp_each(it, capacity) buf_printf(out, " %.*s", STR_ARGS(it.key));
 }
 
 bool plugin_resources_include(struct mp status, struct str name)
 {
-    for (struct mp_iter it = mp_items(mp_get(status, "conditions")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(status, "conditions")) {
         if (!mp_is(mp_get(it.value, "type"), PLUGIN_RESOURCES_CONDITION)) continue;
         struct str rest = mp_str(mp_get(it.value, "message")), word;
         while (str_split(&rest, ' ', &word))

@@ -4,7 +4,7 @@
 
 struct mp condition_find(struct mp conditions, struct str type)
 {
-    for (struct mp_iter it = mp_items(conditions); mp_iter_next(&it);)
+    mp_each(it, conditions)
         if (str_eq(mp_str(mp_get(it.value, "type")), type)) return it.value;
     return (struct mp){0};
 }
@@ -46,7 +46,7 @@ struct doc *status_with_condition(struct doc *status, const char *type, struct s
     record_list_auto struct record_list list = {0};
     union condition_texts texts = {.all = {str_of(type), value, reason, message}};
     bool found = false;
-    for (struct mp_iter it = mp_items(doc_path(status, "conditions")); mp_iter_next(&it);) {
+    mp_each(it, doc_path(status, "conditions")) {
         if (mp_is(mp_get(it.value, "type"), type)) {
             add_condition(&list, it.value, texts, now_s, stamp);
             found = true;
@@ -76,7 +76,7 @@ struct doc *status_without_condition(struct doc *status, const char *type)
     record_list_auto struct record_list list = {0};
     struct mp conditions = doc_path(status, "conditions");
     if (condition_find(conditions, str_of(type)).type == MP_END) return status;
-    for (struct mp_iter it = mp_items(conditions); mp_iter_next(&it);)
+    mp_each(it, conditions)
         if (!mp_is(mp_get(it.value, "type"), type))
             record_list_add(&list, FIELD_VALUE(NULL, it.value));
     return replace_field(status, OMIT_EMPTY(FIELD_LIST("conditions", &list)));

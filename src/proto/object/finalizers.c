@@ -18,7 +18,7 @@ struct doc *body_without_finalizer(struct doc *body, const char *finalizer)
     struct mp list = doc_path(body, "metadata.finalizers");
     if (!mp_list_has(list, str_of(finalizer))) return doc_ref(body);
     record_list_auto struct record_list rest = {0};
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
+    mp_each(it, list)
         if (!mp_is(it.value, finalizer)) record_list_add(&rest, FIELD_VALUE(NULL, it.value));
     return edit_field(body, OMIT_EMPTY(FIELD_LIST("metadata.finalizers", &rest)));
 }
@@ -28,8 +28,7 @@ struct doc *body_with_finalizer(struct doc *body, const char *finalizer)
     struct mp list = doc_path(body, "metadata.finalizers");
     if (mp_list_has(list, str_of(finalizer))) return doc_ref(body);
     record_list_auto struct record_list more = {0};
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
-        record_list_add(&more, FIELD_VALUE(NULL, it.value));
+    mp_each(it, list) record_list_add(&more, FIELD_VALUE(NULL, it.value));
     record_list_add(&more, FIELD_TEXT(NULL, finalizer));
     return edit_field(body, FIELD_LIST("metadata.finalizers", &more));
 }

@@ -75,6 +75,6 @@ static void put_annotation(struct buf *out, struct str key, struct str value)
 
 void ingress_put_foreign_annotations(struct mp annotations, struct buf *out)
 {
-    for (struct mp_iter it = mp_items(annotations); mp_iter_next(&it);)
+    mp_each(it, annotations)
         if (is_for_proxies(it.key)) put_annotation(out, it.key, mp_str(it.value));
 }

@@ -5,7 +5,7 @@
 
 static inline struct mp named_item(struct mp list, struct str name)
 {
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
+    mp_each(it, list)
         if (str_eq(mp_str(mp_get(it.value, "name")), name)) return it.value;
     return (struct mp){0};
 }

@@ -50,7 +50,7 @@ static int form_put_metadata(struct mp metadata, struct buf *out, struct error *
     mark = mp_begin(out);
     if (metadata.type != MP_MAP && metadata.type != MP_END && metadata.type != MP_NIL)
         return error_set(err, E_INVALID, "metadata: must be an object");
-    for (struct mp_iter it = mp_items(metadata); mp_iter_next(&it);)
+    mp_each(it, metadata)
         if (!value_is_empty(it.value) && field_in_list(it.key, leading_fields, LEADING_FIELDS, &at))
             first[at] = it.value;
     for (at = 0; at < LEADING_FIELDS; at++) {
@@ -59,7 +59,7 @@ static int form_put_metadata(struct mp metadata, struct buf *out, struct error *
         mp_put(out, first[at]);
         pairs++;
     }
-    for (struct mp_iter it = mp_items(metadata); mp_iter_next(&it);) {
+    mp_each(it, metadata) {
         if (it.value.type == MP_NIL || field_in_list(it.key, leading_fields, LEADING_FIELDS, &at) ||
             field_in_list(it.key, own_fields, COUNT_OF(own_fields), &at))
             continue;
@@ -247,7 +247,7 @@ static void form_put_metadata_out(const struct object *o, struct mp metadata, st
         mp_put_raw(out, form_pairs(metadata));
         return;
     }
-    for (struct mp_iter it = mp_items(metadata); mp_iter_next(&it);) {
+    mp_each(it, metadata) {
         if (str_is(it.key, "generateName")) continue;
         mp_put_str(out, it.key);
         mp_put(out, it.value);

@@ -70,7 +70,7 @@ static unsigned traits_of(const struct doc *body)
     struct mp spec = doc_path(body, "spec");
     traits = TRAITS_KNOWN | (pod_is_gated(spec) ? TRAIT_GATED : 0);
     if (mp_at(mp_get(spec, "resourceClaims"), 0).type == MP_MAP) traits |= TRAIT_RESOURCE_CLAIMS;
-    for (struct mp_iter it = mp_items(mp_get(spec, "volumes")); mp_iter_next(&it);)
+    mp_each(it, mp_get(spec, "volumes"))
         if (mp_get(it.value, "persistentVolumeClaim").type == MP_MAP ||
             mp_get(it.value, "ephemeral").type == MP_MAP)
             traits |= TRAIT_CLAIMS;
@@ -141,8 +141,7 @@ const char *pod_qos_class(struct mp spec)
     if (whole) qos_add_container(spec, &q);
     for (unsigned i = 0; i < 2 && !whole; i++) {
         struct mp containers = mp_get(spec, lists[i]);
-        for (struct mp_iter it = mp_items(containers); mp_iter_next(&it);)
-            qos_add_container(it.value, &q);
+        mp_each(it, containers) qos_add_container(it.value, &q);
     }
     if (!q.any) return "BestEffort";
     return q.guaranteed ? "Guaranteed" : "Burstable";

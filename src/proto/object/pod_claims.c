@@ -99,7 +99,7 @@ struct str extended_claim_name(const struct object *pod, char space[GENERATED_CL
 
 bool extended_claim_maps(struct mp status, struct str container, struct str resource)
 {
-    for (struct mp_iter it = mp_items(mp_get(status, "requestMappings")); mp_iter_next(&it);)
+    mp_each(it, mp_get(status, "requestMappings"))
         if (str_eq(mp_str(mp_get(it.value, "resourceName")), resource) &&
             (!container.n || str_eq(mp_str(mp_get(it.value, "containerName")), container)))
             return true;
@@ -110,7 +110,7 @@ bool claim_owners_name_pod(struct mp owners, const struct uid *pod)
 {
     char uid[UID_TEXT];
     uid_text(pod, uid);
-    for (struct mp_iter it = mp_items(owners); mp_iter_next(&it);)
+    mp_each(it, owners)
         if (mp_bool(mp_get(it.value, "controller"), false))
             return mp_is(mp_get(it.value, "uid"), uid);
     return false;
@@ -120,7 +120,7 @@ bool claim_consumers_name_pod(struct mp reserved_for, const struct uid *pod)
 {
     char uid[UID_TEXT];
     uid_text(pod, uid);
-    for (struct mp_iter it = mp_items(reserved_for); mp_iter_next(&it);)
+    mp_each(it, reserved_for)
         if (mp_is(mp_get(it.value, "uid"), uid)) return true;
     return false;
 }

@@ -65,7 +65,7 @@ bool resize_changes_pod(struct mp spec, struct mp old_spec)
 static void list_resized(struct mp containers, struct mp from, struct record_list *out)
 {
     struct mp_iter own = mp_items(containers);
-    for (struct mp_iter it = mp_items(from); mp_iter_next(&it);) {
+    mp_each(it, from) {
         bool matches =
             mp_iter_next(&own) && mp_same(mp_get(own.value, "name"), mp_get(it.value, "name"));
         record_list_add(out, matches
@@ -183,7 +183,7 @@ static void list_held(struct holding *h, struct mp containers, struct mp statuse
         all[count] = it.value;
         if (name.n) map_put(&by_name, name.p, name.n, &all[count]);
     }
-    for (struct mp_iter it = mp_items(containers); mp_iter_next(&it);) {
+    mp_each(it, containers) {
         buf_auto struct buf held = BUF_INIT;
         struct str name = mp_str(mp_get(it.value, "name"));
         const struct mp *status = name.n ? map_get(&by_name, name.p, name.n) : NULL;

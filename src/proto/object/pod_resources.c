@@ -37,11 +37,11 @@ static void amount_add(struct amount *sum, const struct amount *one)
 struct amount amount_of_containers(struct mp spec, const char *which, struct str resource)
 {
     struct amount total = {0}, sidecars = {0}, most = {0};
-    for (struct mp_iter it = mp_items(mp_get(spec, "containers")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(spec, "containers")) {
         struct amount one = amount_in_sum(it.value, which, resource);
         amount_add(&total, &one);
     }
-    for (struct mp_iter it = mp_items(mp_get(spec, "initContainers")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(spec, "initContainers")) {
         struct amount one = amount_in_sum(it.value, which, resource);
         if (container_is_sidecar(it.value)) {
             amount_add(&total, &one);
@@ -74,7 +74,7 @@ bool pod_has_resources(struct mp spec)
     static const char *const parts[] = {"requests", "limits"};
     struct mp resources = mp_get(spec, "resources");
     for (unsigned i = 0; i < 2; i++)
-        for (struct mp_iter it = mp_items(mp_get(resources, parts[i])); mp_iter_next(&it);)
+        mp_each(it, mp_get(resources, parts[i]))
             if (resource_is_pod_level(it.key)) return true;
     return false;
 }

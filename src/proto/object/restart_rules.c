@@ -24,7 +24,7 @@ static bool rule_restarts_all(struct mp rule)
 
 enum exit_action restart_action(enum restart_policy policy, struct mp rules, int64_t exit_code)
 {
-    for (struct mp_iter it = mp_items(rules); mp_iter_next(&it);)
+    mp_each(it, rules)
         if (exit_codes_match(mp_get(it.value, "exitCodes"), exit_code))
             return rule_restarts_all(it.value) ? ON_EXIT_RESTART_ALL : ON_EXIT_RESTART;
     bool restarts = policy == RESTART_ALWAYS || (policy == RESTART_ON_FAILURE && exit_code != 0);
@@ -33,9 +33,8 @@ enum exit_action restart_action(enum restart_policy policy, struct mp rules, int
 
 static bool any_restarts_all(struct mp containers)
 {
-    for (struct mp_iter one = mp_items(containers); mp_iter_next(&one);)
-        for (struct mp_iter it = mp_items(mp_get(one.value, "restartPolicyRules"));
-             mp_iter_next(&it);)
+    mp_each(one, containers)
+        mp_each(it, mp_get(one.value, "restartPolicyRules"))
             if (rule_restarts_all(it.value)) return true;
     return false;
 }

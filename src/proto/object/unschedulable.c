@@ -20,7 +20,7 @@ bool unschedulable_is_current(const struct object *pod)
 struct doc *status_observe_condition(struct doc *status, const char *type, uint32_t generation)
 {
     record_list_auto struct record_list conditions = {0};
-    for (struct mp_iter it = mp_items(doc_path(status, "conditions")); mp_iter_next(&it);)
+    mp_each(it, doc_path(status, "conditions"))
         record_list_add(&conditions, mp_is(mp_get(it.value, "type"), type)
                                          ? FIELD_EDIT(NULL, it.value,
                                                       FIELD_INT("observedGeneration", generation))

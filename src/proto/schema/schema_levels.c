@@ -56,7 +56,7 @@ static void fitting_put(struct fitting *f, const struct type *type, enum field_s
     }
     size_t mark = mp_begin(f->out);
     uint32_t count = 0;
-    for (struct mp_iter it = mp_items(value); mp_iter_next(&it);) {
+    mp_each(it, value) {
         const struct field *field = shape == SHAPE_OBJECT ? type_field(type, it.key) : NULL;
         if (field && fitting_drops(f, level_row(type, field), it.value)) continue;
         if (it.map) mp_put_str(f->out, it.key);

@@ -86,8 +86,7 @@ static void put_value(const struct field *f, struct mp v, enum plain_form form, 
         put_map(f, v, form, out);
     } else if (f->shape == SHAPE_LIST && v.type == MP_ARRAY) {
         mp_put_array(out, v.count);
-        for (struct mp_iter it = mp_items(v); mp_iter_next(&it);)
-            put_element(f, it.value, form, out);
+        mp_each(it, v) put_element(f, it.value, form, out);
     } else {
         put_element(f, v, form, out);
     }

@@ -225,7 +225,7 @@ int member_list_read(struct str bytes, struct member_list *out, struct error *er
     if (!f.ok || format != LIST_FORMAT || step > MEMBER_FOUNDED || members.type != MP_ARRAY)
         return error_set(err, E_INVALID, "the list of masters has invalid fields");
     l.step = (enum member_step)step;
-    for (struct mp_iter it = mp_items(members); mp_iter_next(&it);)
+    mp_each(it, members)
         if (!member_read(it.value, &l))
             return error_set(err, E_INVALID, "the list of masters has an invalid entry");
     *out = l;

@@ -278,7 +278,7 @@ struct raft_entry *wire_entries(const struct wire *append)
     static const char zeros[8]; /* These bytes are the in-memory payload of a barrier entry. */
     size_t total = 1;           /* The extra byte ensures that even an empty batch is allocated. */
     struct wire_entry e;
-    for (struct mp_iter it = mp_items(append->append.entries); mp_iter_next(&it);)
+    mp_each(it, append->append.entries)
         if (wire_entry_read(it.value, &e))
             total += e.type == RAFT_BARRIER ? sizeof zeros : e.bytes.n;
     struct raft_entry *entries = raft_calloc(append->append.count, sizeof *entries);

@@ -133,8 +133,7 @@ static void read_kubernetes(struct mp v, struct audit_record *r)
                                .precondition = version_at(object, "resourceVersion")};
     r->time_ms = r->start_ms;
     /* A client can forge all addresses except the last. */
-    for (struct mp_iter it = mp_items(mp_get(v, "sourceIPs")); mp_iter_next(&it);)
-        r->address = mp_str(it.value);
+    mp_each(it, mp_get(v, "sourceIPs")) r->address = mp_str(it.value);
     read_audit_id(text_at(v, "auditID"), &r->id);
     if (r->code && r->code < 300) r->outcome = OUTCOME_SUCCEEDED;
     if (r->code >= 500) r->outcome = OUTCOME_UNCERTAIN;

@@ -47,7 +47,7 @@ static int64_t read_stamp(struct changed_object *o, struct mp entries, struct mp
 {
     struct str agent = mp_str(mp_get(caller, "agent")), sub = mp_str(mp_get(caller, "subresource"));
     int64_t own_ms = 0, newest_ms = 0;
-    for (struct mp_iter it = mp_items(entries); mp_iter_next(&it);) {
+    mp_each(it, entries) {
         int64_t ms = time_parse_s(mp_str(mp_get(it.value, "time"))) * 1000;
         if (ms > newest_ms) newest_ms = ms;
         if (ms > own_ms && agent.n && str_eq(mp_str(mp_get(it.value, "manager")), agent) &&

@@ -152,7 +152,7 @@ void held_writes_add(struct held_writes *h, const struct audit_record *r, uint64
     if (is_bookkeeping(r) || !held_writes_describe(h, r, &w)) return;
     w.arrived_ms = now_ms;
     audit_record_kind_key(r, &kind);
-    for (struct mp_iter it = mp_items(r->items); mp_iter_next(&it);) {
+    mp_each(it, r->items) {
         struct str item = mp_str(mp_path(it.value, "metadata.name"));
         hold_write(h, audit_object_key(buf_str(&kind), r->ns, item), w);
     }

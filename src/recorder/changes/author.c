@@ -106,7 +106,7 @@ static struct author kubelet_of(const struct object *o, uint64_t cause)
 static uint64_t newest_target(struct tracked_objects *t, struct mp addresses)
 {
     uint64_t newest = 0;
-    for (struct mp_iter it = mp_items(addresses); mp_iter_next(&it);) {
+    mp_each(it, addresses) {
         const struct tracked *pod = tracked_by_reference(t, mp_get(it.value, "targetRef"));
         if (pod) newest = newer(newest, pod->serving);
     }
@@ -117,7 +117,7 @@ static uint64_t newest_endpoint(struct tracked_objects *t, const struct object *
 {
     if (!o) return 0;
     uint64_t newest = newest_target(t, doc_path(o->body, "endpoints"));
-    for (struct mp_iter it = mp_items(doc_path(o->body, "subsets")); mp_iter_next(&it);)
+    mp_each(it, doc_path(o->body, "subsets"))
         newest = newer(newest, newest_target(t, mp_get(it.value, "addresses")));
     return newest;
 }
@@ -166,8 +166,7 @@ static uint64_t deletion_by_name(struct tracked_objects *t, const struct kind *k
 static uint64_t deletion_of_owners(struct tracked_objects *t, const struct object *o)
 {
     uint64_t last = 0;
-    for (struct mp_iter it = mp_items(doc_path(o->body, "metadata.ownerReferences"));
-         mp_iter_next(&it);) {
+    mp_each(it, doc_path(o->body, "metadata.ownerReferences")) {
         uint64_t deleted =
             deletion_of(t, tracked_resolve(t, it.value), tracked_by_reference(t, it.value));
         if (!deleted) return 0;
@@ -300,7 +299,7 @@ static bool changes_only_finalizers(const struct observed_change *c)
 static unsigned taints_by_users(const struct object *node)
 {
     unsigned count = 0;
-    for (struct mp_iter it = mp_items(doc_path(node->body, "spec.taints")); mp_iter_next(&it);)
+    mp_each(it, doc_path(node->body, "spec.taints"))
         count += !str_starts(mp_str(mp_get(it.value, "key")), "node.kubernetes.io/");
     return count;
 }

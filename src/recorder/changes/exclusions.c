@@ -115,7 +115,7 @@ static bool exclusions_have(const struct exclusions *e, struct mp described)
 bool exclusions_equal(const struct exclusions *e, struct mp described)
 {
     size_t count = 0;
-    for (struct mp_iter it = mp_items(described); mp_iter_next(&it);)
+    mp_each(it, described)
         if (!mp_get(it.value, "toMs").type &&
             (count == e->count || !mp_is(mp_get(it.value, "option"), e->rules[count++].option)))
             return false;
@@ -134,7 +134,7 @@ void exclusions_describe(const struct exclusions *e, struct mp earlier, int64_t 
                                                                                 : rule->resource)),
                                OMIT_EMPTY(FIELD_TEXT("name", rule->name))));
     }
-    for (struct mp_iter it = mp_items(earlier); mp_iter_next(&it);)
+    mp_each(it, earlier)
         if (!exclusions_have(e, it.value))
             record_list_add(out,
                             FIELD_EDIT(NULL, it.value,

@@ -11,7 +11,7 @@ enum { MANAGERS_MAX = 256 };
 static struct mp manager_find(struct mp entries, struct mp like)
 {
     static const char *const keys[] = {"manager", "operation", "subresource", "apiVersion"};
-    for (struct mp_iter it = mp_items(entries); mp_iter_next(&it);) {
+    mp_each(it, entries) {
         bool same = true;
         for (size_t i = 0; same && i < sizeof keys / sizeof *keys; i++)
             same = str_eq(mp_str(mp_get(it.value, keys[i])), mp_str(mp_get(like, keys[i])));
@@ -47,7 +47,7 @@ struct mp field_manager_of_change(const struct doc *before, const struct doc *af
     bool is_scaled = before && !doc_same_at(before, after, "spec.replicas") &&
                      mp_i64(doc_path(after, "spec.replicas"), 0);
     enum evidence best = EVIDENCE_NONE;
-    for (struct mp_iter it = mp_items(entries); mp_iter_next(&it);) {
+    mp_each(it, entries) {
         if (mp_is(mp_get(it.value, "subresource"), "status") != of_status) continue;
         /* The API server makes up these managers for fields whose writers it does not know. */
         struct mp name = mp_get(it.value, "manager");
@@ -66,7 +66,7 @@ struct mp field_manager_of_change(const struct doc *before, const struct doc *af
 
 static bool manager_is_listed(const struct doc *body, const char *name)
 {
-    for (struct mp_iter it = mp_items(doc_path(body, "metadata.managedFields")); mp_iter_next(&it);)
+    mp_each(it, doc_path(body, "metadata.managedFields"))
         if (mp_is(mp_get(it.value, "manager"), name)) return true;
     return false;
 }

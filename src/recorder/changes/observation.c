@@ -40,7 +40,7 @@ int64_t observation_written_ms(struct mp object)
         ms = observation_later_ms(grace_s * 1000, mp_get(metadata, "deletionTimestamp")) -
              grace_s * 1000;
     /* Only the API server's own times are used, because a node with a wrong clock would delay all later changes. */
-    for (struct mp_iter it = mp_items(mp_get(metadata, "managedFields")); mp_iter_next(&it);)
+    mp_each(it, mp_get(metadata, "managedFields"))
         ms = observation_later_ms(ms, mp_get(it.value, "time"));
     return observation_later_ms(ms, mp_get(metadata, "creationTimestamp"));
 }

@@ -153,7 +153,7 @@ static void note_for_owner(struct tracked_objects *t, const struct object *befor
 static unsigned evicting_taints(const struct object *o)
 {
     unsigned count = 0;
-    for (struct mp_iter it = mp_items(doc_path(o->body, "spec.taints")); mp_iter_next(&it);)
+    mp_each(it, doc_path(o->body, "spec.taints"))
         count += mp_is(mp_get(it.value, "effect"), "NoExecute");
     return count;
 }

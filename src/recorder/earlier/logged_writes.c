@@ -95,7 +95,7 @@ static void logged_put_plain(struct mp value, bool is_root, struct buf *out)
     if (value.type == MP_MAP || value.type == MP_ARRAY) {
         size_t mark = mp_begin(out);
         uint32_t count = 0;
-        for (struct mp_iter it = mp_items(value); mp_iter_next(&it);) {
+        mp_each(it, value) {
             if (is_root && str_is(it.key, "@type")) continue;
             if (it.map) mp_put_str(out, it.key);
             logged_put_plain(it.value, false, out);
@@ -216,7 +216,7 @@ bool logged_had_no_effect(const struct logged_history *h, const struct logged_wr
 static void logged_add_collection(struct logged_history *h, struct logged_write w,
                                   const struct audit_record *r)
 {
-    for (struct mp_iter it = mp_items(r->items); mp_iter_next(&it);) {
+    mp_each(it, r->items) {
         w.object = logged_response(h, &w, mp_str(mp_get(r->response, "apiVersion")), it.value);
         logged_keep(h, w, mp_str(mp_path(it.value, "metadata.name")));
     }

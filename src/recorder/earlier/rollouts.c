@@ -32,8 +32,7 @@ static void put_plain_template(struct mp template, struct buf *out)
 static int64_t last_write_ms(struct mp object)
 {
     int64_t last = 0;
-    for (struct mp_iter it = mp_items(mp_path(object, "metadata.managedFields"));
-         mp_iter_next(&it);)
+    mp_each(it, mp_path(object, "metadata.managedFields"))
         if (!mp_is(mp_get(it.value, "subresource"), "status") && time_in(it.value, "time") > last)
             last = time_in(it.value, "time");
     return last;
@@ -160,8 +159,7 @@ int64_t rollout_time_ms(const struct rollout *r, struct mp workload)
 const char *rollout_program(struct mp workload, int64_t time_ms)
 {
     struct str found = STR("");
-    for (struct mp_iter it = mp_items(mp_path(workload, "metadata.managedFields"));
-         mp_iter_next(&it);) {
+    mp_each(it, mp_path(workload, "metadata.managedFields")) {
         if (!owns_template(it.value) || time_in(it.value, "time") != time_ms) continue;
         if (found.n) return "";
         found = mp_str(mp_get(it.value, "manager"));

@@ -30,7 +30,7 @@ static struct mp mask_of_item(struct mp mask, struct mp item)
     buf_auto struct buf key = BUF_INIT;
     buf_puts(&key, "k:");
     record_write_json(&key, RECORD(FIELD_TEXT("name", name)));
-    for (struct mp_iter it = mp_items(mask); mp_iter_next(&it);)
+    mp_each(it, mask)
         if (it.map ? str_eq(it.key, buf_str(&key)) : mp_same(mp_get(it.value, "name"), name))
             return it.value;
     return (struct mp){0};
@@ -38,7 +38,7 @@ static struct mp mask_of_item(struct mp mask, struct mp item)
 
 static bool mask_names_items(struct mp mask, struct mp list)
 {
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
+    mp_each(it, list)
         if (mask_of_item(mask, it.value).type) return true;
     return false;
 }
@@ -62,7 +62,7 @@ static uint32_t mask_put_removed(struct masking *m, struct mp value, struct mp m
 {
     uint32_t count = 0;
     if (mask.type != MP_MAP || mask.count > MASK_MEMBERS_MAX || place < MASK_ITEM) return 0;
-    for (struct mp_iter it = mp_items(mask); mp_iter_next(&it);) {
+    mp_each(it, mask) {
         if (it.value.type != MP_NIL || mp_get_str(value, it.key).type) continue;
         mp_put_str(&m->out, it.key);
         mp_put_z(&m->out, m->text);
@@ -77,7 +77,7 @@ static void mask_put(struct masking *m, struct mp value, struct mp mask, enum ma
         mp_put(&m->out, value);
     } else if (value.type == MP_MAP) {
         size_t mark = mp_begin(&m->out);
-        for (struct mp_iter it = mp_items(value); mp_iter_next(&it);) {
+        mp_each(it, value) {
             mp_put_str(&m->out, it.key);
             mask_put(m, it.value,
                      mask_spares(place, it.key, mask) ? (struct mp){0}
@@ -87,8 +87,7 @@ static void mask_put(struct masking *m, struct mp value, struct mp mask, enum ma
         mp_end_map(&m->out, mark, value.count + mask_put_removed(m, value, mask, place));
     } else if (value.type == MP_ARRAY && mask_names_items(mask, value)) {
         mp_put_array(&m->out, value.count);
-        for (struct mp_iter it = mp_items(value); mp_iter_next(&it);)
-            mask_put(m, it.value, mask_of_item(mask, it.value), MASK_ITEM);
+        mp_each(it, value) mask_put(m, it.value, mask_of_item(mask, it.value), MASK_ITEM);
     } else {
         mp_put_z(&m->out, m->text);
     }
@@ -135,12 +134,10 @@ struct doc *unknown_values_put(struct mp object, struct mp patch, int64_t from_m
 bool unknown_values_were_written(struct mp object, struct mp earlier, int64_t from_ms,
                                  int64_t to_ms)
 {
-    for (struct mp_iter it = mp_items(mp_path(earlier, "metadata.managedFields"));
-         mp_iter_next(&it);)
+    mp_each(it, mp_path(earlier, "metadata.managedFields"))
         if (manager_time_s(it.value) >= from_ms / 1000)
             from_ms = (manager_time_s(it.value) + 1) * 1000;
-    for (struct mp_iter it = mp_items(mp_path(object, "metadata.managedFields"));
-         mp_iter_next(&it);)
+    mp_each(it, mp_path(object, "metadata.managedFields"))
         if (manager_wrote_during(it.value, from_ms, to_ms)) return true;
     return false;
 }

@@ -126,7 +126,7 @@ static bool search_text(struct embedded_search *s, struct str text)
 static bool search_maps(struct mp value)
 {
     if (value.type == MP_MAP && embedded_secret_member(value)) return true;
-    for (struct mp_iter it = mp_items(value); mp_iter_next(&it);)
+    mp_each(it, value)
         if (search_maps(it.value)) return true;
     return false;
 }

@@ -58,7 +58,7 @@ static void put_digests(const struct redactor *r, struct mp data, bool as_base64
         return;
     }
     mp_put_map(out, data.count);
-    for (struct mp_iter it = mp_items(data); mp_iter_next(&it);) {
+    mp_each(it, data) {
         mp_put_str(out, it.key);
         put_digest(r, it.key, it.value, as_base64, out);
     }
@@ -90,7 +90,7 @@ static void add_spellings(const struct redactor *r, struct str value, struct rec
 
 static bool repeats_value(struct redactor *r, struct str text, struct mp spellings)
 {
-    for (struct mp_iter it = mp_items(spellings); mp_iter_next(&it);) {
+    mp_each(it, spellings) {
         struct str value = mp_str(it.value);
         r->compared += text.n + CONTAINED_MIN;
         if (r->compared > COMPARED_MAX ||
@@ -128,7 +128,7 @@ static void put_marks(struct redactor *r, struct mp marks, bool are_annotations,
 {
     if (marks.type != MP_MAP) return;
     mp_put_map(out, marks.count);
-    for (struct mp_iter it = mp_items(marks); mp_iter_next(&it);) {
+    mp_each(it, marks) {
         mp_put_str(out, it.key);
         if (may_keep_mark(r, &it, are_annotations, spellings))
             mp_put(out, it.value);
@@ -142,13 +142,12 @@ static void put_secret_metadata(struct redactor *r, struct mp metadata, struct m
 {
     buf_auto struct buf labels = BUF_INIT, annotations = BUF_INIT;
     record_list_auto struct record_list list = {0};
-    for (struct mp_iter it = mp_items(mp_get(secret, "data")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(secret, "data")) {
         buf_auto struct buf bytes = BUF_INIT;
         struct str text = mp_str(it.value);
         add_spellings(r, base64_decode_lenient(text, &bytes) ? buf_str(&bytes) : text, &list);
     }
-    for (struct mp_iter it = mp_items(mp_get(secret, "stringData")); mp_iter_next(&it);)
-        add_spellings(r, mp_str(it.value), &list);
+    mp_each(it, mp_get(secret, "stringData")) add_spellings(r, mp_str(it.value), &list);
     struct mp spellings = record_list_end(&list);
     put_marks(r, mp_get(metadata, "labels"), false, spellings, &labels);
     put_marks(r, mp_get(metadata, "annotations"), true, spellings, &annotations);
@@ -180,7 +179,7 @@ static void put_secret(struct redactor *r, struct mp secret, struct mp original,
                        struct buf *out)
 {
     mp_put_map(out, secret.count);
-    for (struct mp_iter it = mp_items(secret); mp_iter_next(&it);) {
+    mp_each(it, secret) {
         mp_put_str(out, it.key);
         if (str_is(it.key, "metadata"))
             put_secret_metadata(r, it.value, original, out);
@@ -203,7 +202,7 @@ static void put_redacted(struct redactor *r, struct str key, struct mp value, bo
         put_secret(r, value, value, true, out);
     } else if (value.type == MP_MAP || value.type == MP_ARRAY) {
         (value.type == MP_MAP ? mp_put_map : mp_put_array)(out, value.count);
-        for (struct mp_iter it = mp_items(value); mp_iter_next(&it);) {
+        mp_each(it, value) {
             if (it.map) mp_put_str(out, it.key);
             if (member && str_is(it.key, member))
                 put_digest(r, it.key, it.value, false, out);

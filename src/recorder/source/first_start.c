@@ -73,7 +73,7 @@ static int earlier_list_in(struct earlier_reader *reader, const struct api_type 
         }
         if (!rc) rc = list_pager_take(&pager, mp_read_buf(&answer.packed), &page, err);
         if (rc) return error_wrap(err, rc, "cannot list %s", type->key);
-        for (struct mp_iter it = mp_items(page.items); mp_iter_next(&it);)
+        mp_each(it, page.items)
             if (mp_valid(it.value.raw.p, it.value.raw.n)) take(ctx, it.value);
         output_write(reader->recorder, &reader->batch);
     } while (list_pager_has_more(&pager));

@@ -13,7 +13,7 @@ struct heartbeat {
 static void heartbeat_put_content(struct mp value, struct buf *out)
 {
     if (value.type != MP_MAP && value.type != MP_ARRAY) mp_put(out, value);
-    for (struct mp_iter it = mp_items(value); mp_iter_next(&it);) {
+    mp_each(it, value) {
         if (str_is(it.key, "renewTime") || str_is(it.key, "lastHeartbeatTime") ||
             str_is(it.key, "resourceVersion") || str_is(it.key, "managedFields"))
             continue;

@@ -30,7 +30,7 @@ int identity_load(struct recorder *r, struct error *err)
     r->cluster_uid = identity_text(body, "clusterUID");
     r->started_ms = mp_i64(mp_get(body, "startedMs"), 0);
     r->listed_ms = mp_i64(mp_get(body, "listedMs"), 0);
-    for (struct mp_iter it = mp_items(mp_get(body, "namespaces")); mp_iter_next(&it);)
+    mp_each(it, mp_get(body, "namespaces"))
         option_list_add(&r->namespaces, istr_get(mp_str(it.value)));
     if (mp_get(body, "auditLog").type) mp_put(&r->audit_log, mp_get(body, "auditLog"));
     if (mp_get(body, "exclusions").type) mp_put(&r->exclusions, mp_get(body, "exclusions"));
@@ -228,11 +228,11 @@ static void identity_put_reason(const struct collection *c, struct buf *out)
 /* Prints one line for each reason. */
 static void identity_report(struct recorder *r, struct mp unrecorded)
 {
-    for (struct mp_iter first = mp_items(unrecorded); mp_iter_next(&first);) {
+    mp_each(first, unrecorded) {
         buf_auto struct buf names = BUF_INIT;
         struct mp reason = mp_get(first.value, "reason");
         if (map_get(&r->reported, first.value.raw.p, first.value.raw.n)) continue;
-        for (struct mp_iter it = mp_items(unrecorded); mp_iter_next(&it);)
+        mp_each(it, unrecorded)
             if (mp_same(reason, mp_get(it.value, "reason")) &&
                 !map_put(&r->reported, istr_get(it.value.raw), it.value.raw.n, r))
                 buf_printf(&names, "%s%.*s", names.len ? ", " : "",

@@ -74,8 +74,7 @@ void kinds_note_crd(struct recorder *r, const struct watch_line *event)
     if (!crd || crd->is_established) return;
     if (!crd->version) crd->created_ms = collection_get(r, kind_crd, NULL)->complete_ms;
     crd->version = response_version(event->version);
-    for (struct mp_iter it = mp_items(mp_path(event->object, "status.conditions"));
-         mp_iter_next(&it);)
+    mp_each(it, mp_path(event->object, "status.conditions"))
         crd->is_established |= mp_is(mp_get(it.value, "type"), "Established") &&
                                mp_is(mp_get(it.value, "status"), "True");
 }
@@ -118,7 +117,7 @@ static int kinds_preference(const struct api_type *t, const struct object *crd)
     if (builtin)
         return builtin == builtin->kind->versions ? 3 : strcmp(builtin->version, "v2beta2") ? 1 : 2;
     if (!crd || !mp_is(doc_path(crd->body, "spec.conversion.strategy"), "Webhook")) return 0;
-    for (struct mp_iter it = mp_items(doc_path(crd->body, "spec.versions")); mp_iter_next(&it);)
+    mp_each(it, doc_path(crd->body, "spec.versions"))
         if (mp_is(mp_get(it.value, "name"), kinds_version_name(t)))
             return mp_bool(mp_get(it.value, "storage"), false);
     return 0;
@@ -180,7 +179,7 @@ const struct api_type *kinds_recorded_type(const struct recorder *r, const struc
 static int64_t kinds_failed_ms(const struct recorder *r, const char *group)
 {
     mem_auto char *prefix = mem_printf("%s/", group);
-    for (struct mp_iter it = mp_items(mp_read_buf(&r->failed_groups)); mp_iter_next(&it);)
+    mp_each(it, mp_read_buf(&r->failed_groups))
         if (str_starts(it.key, prefix)) return mp_i64(it.value, 0);
     return 0;
 }
@@ -319,7 +318,7 @@ static void kinds_finish(struct recorder *r, struct discovery *d)
     for (size_t i = 0; i < r->catalog.count; i++) kinds_add(r, &r->catalog.types[i]);
     buf_clear(&r->failed_groups);
     record_write(&r->failed_groups, RECORD(FIELD_PAIRS(&d->failed)));
-    for (struct mp_iter it = mp_items(mp_read_buf(&r->failed_groups)); mp_iter_next(&it);)
+    mp_each(it, mp_read_buf(&r->failed_groups))
         record_list_add(&r->unsupported, RECORD(FIELD_TEXT("resource", it.key),
                                                 FIELD_TEXT("reason", "its API is unavailable")));
     r->discovered_ms = d->started_ms;
@@ -338,8 +337,8 @@ static void kinds_finish(struct recorder *r, struct discovery *d)
 /* A version that the server could not refresh is requested by itself, which shows whether its API is down. */
 static void kinds_take_aggregated(struct discovery *d, struct mp groups)
 {
-    for (struct mp_iter group = mp_items(groups); mp_iter_next(&group);)
-        for (struct mp_iter it = mp_items(mp_get(group.value, "versions")); mp_iter_next(&it);) {
+    mp_each(group, groups)
+        mp_each(it, mp_get(group.value, "versions")) {
             mem_auto char *name =
                 mem_printf("%.*s/%.*s", STR_ARGS(mp_str(mp_path(group.value, "metadata.name"))),
                            STR_ARGS(mp_str(mp_get(it.value, "version"))));
@@ -372,7 +371,7 @@ static int kinds_take(const struct recorder *r, struct discovery *d,
     if (!rc && *version) catalog_add(&d->catalog, answer);
     for (struct mp_iter group = mp_items(mp_get(answer, "groups"));
          !*version && mp_iter_next(&group);)
-        for (struct mp_iter it = mp_items(mp_get(group.value, "versions")); mp_iter_next(&it);) {
+        mp_each(it, mp_get(group.value, "versions")) {
             const char *name = arena_text(d->memory, mp_str(mp_get(it.value, "groupVersion")));
             if (strchr(name, '/')) option_list_add(&d->versions, name);
         }

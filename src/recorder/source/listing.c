@@ -259,8 +259,7 @@ static void listing_take_page(struct recorder *r, struct collection *c,
         c->page_size < listing_scale(c, PAGE_ITEMS))
         c->page_size *= 2;
     buf_free(&c->call.body);
-    for (struct mp_iter it = mp_items(page->items); mp_iter_next(&it);)
-        listing_take_item(r, c, it.value, &existing);
+    mp_each(it, page->items) listing_take_item(r, c, it.value, &existing);
     output_write(r, &existing);
     if (list_pager_has_more(&l->pager)) {
         listing_request(r, c);

@@ -119,8 +119,7 @@ void positions_load(struct recorder *r)
     struct mp file = mp_read_buf(&packed);
     uint64_t index = (uint64_t)mp_i64(mp_get(file, "index"), -1);
     if (is_usable && index <= log.index && mp_i64(mp_get(file, "startedMs"), 0) == r->started_ms) {
-        for (struct mp_iter it = mp_items(mp_get(file, "collections")); mp_iter_next(&it);)
-            positions_add(r, it.value);
+        mp_each(it, mp_get(file, "collections")) positions_add(r, it.value);
         r->unknown_ms = mp_i64(mp_get(file, "discoveredMs"), 0);
         record_write(&r->failed_groups, FIELD_VALUE(NULL, mp_get(file, "undiscovered")));
         is_usable = !positions_read_log(r, index, log.index);

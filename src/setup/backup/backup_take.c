@@ -121,7 +121,7 @@ int backups_call(struct session *s, const char *method, const char *query, struc
 static struct str backups_find_problem(struct mp status)
 {
     static const char *const phrases[] = {"backups to ", "the backup "};
-    for (struct mp_iter it = mp_items(mp_get(status, "concerns")); mp_iter_next(&it);)
+    mp_each(it, mp_get(status, "concerns"))
         for (size_t i = 0; i < COUNT_OF(phrases); i++)
             if (memmem(it.value.s.p, mp_str(it.value).n, phrases[i], strlen(phrases[i])))
                 return it.value.s;

@@ -62,9 +62,9 @@ static void old_add_endpoints(struct old_masters *o, struct world *w)
 {
     const struct object *e = world_get(w, kind_endpoints, istr_of("default"), STR("kubernetes"));
     if (!e) return;
-    for (struct mp_iter subset = mp_items(doc_path(e->body, "subsets")); mp_iter_next(&subset);) {
+    mp_each(subset, doc_path(e->body, "subsets")) {
         int64_t port = mp_i64(mp_get(mp_at(mp_get(subset.value, "ports"), 0), "port"), 0);
-        for (struct mp_iter it = mp_items(mp_get(subset.value, "addresses")); mp_iter_next(&it);) {
+        mp_each(it, mp_get(subset.value, "addresses")) {
             mem_auto char *address = address_join(mp_str(mp_get(it.value, "ip")), (unsigned)port);
             old_add(o, address, true);
         }

@@ -73,7 +73,7 @@ static bool old_get(const struct old_call *c, const char *path, struct session_a
 /* A quorum with this machine's master may end with the restore, so it is judged by counting the others. */
 static bool old_votes_here(const struct old_masters *o, struct mp masters)
 {
-    for (struct mp_iter it = mp_items(masters); mp_iter_next(&it);) {
+    mp_each(it, masters) {
         struct str api = mp_str(mp_get(it.value, "apiAddress"));
         if (!api.n || mp_is(mp_get(it.value, "role"), "follower") ||
             !mp_bool(mp_get(it.value, "answers"), false))
@@ -87,7 +87,7 @@ static bool old_votes_here(const struct old_masters *o, struct mp masters)
 /* A standby master takes a few seconds to notice that the leader has stopped, so a refused connection overrules it. */
 static bool old_hears_leader(const struct old_masters *o, struct mp masters)
 {
-    for (struct mp_iter it = mp_items(masters); mp_iter_next(&it);) {
+    mp_each(it, masters) {
         bool leads = mp_is(mp_get(it.value, "role"), "leader");
         for (size_t i = 0; leads && i < o->count; i++)
             leads = o->items[i].state != OLD_MASTER_GONE ||

@@ -125,7 +125,7 @@ static bool is_local_address(struct str address)
 static void add_other_sites(struct mp sites, struct record_list *out)
 {
     enum { ADDRESSES_MAX = 16 }; /* The CRD of ClusterSetMember allows no more. */
-    for (struct mp_iter it = mp_items(mp_get(sites, "masters")); mp_iter_next(&it);)
+    mp_each(it, mp_get(sites, "masters"))
         if (out->count < ADDRESSES_MAX &&
             !str_eq(mp_str(mp_get(it.value, "site")), mp_str(mp_get(sites, "self"))))
             record_list_add(out, FIELD_TEXT(NULL, mp_get(it.value, "apiAddress")));
@@ -143,7 +143,7 @@ static void add_member_addresses(const struct member_cluster *m, const struct op
     if (out->count) return;
     bool uses_server = url.secure && !is_local_address(str_of(url.address));
     if (uses_server) record_list_add(out, FIELD_TEXT(NULL, (const char *)url.address));
-    for (struct mp_iter it = mp_items(masters); mp_iter_next(&it);)
+    mp_each(it, masters)
         if (!uses_server || !(mp_is(it.value, url.address) || is_local_address(mp_str(it.value))))
             record_list_add(out, FIELD_TEXT(NULL, it.value));
     add_other_sites(mp_read_buf(&m->sites.packed), out);

@@ -60,7 +60,7 @@ static void status_compare_builds(struct mp masters, struct cluster_status *out)
     struct str first = {0};
     bool differ = false;
     size_t at = 0;
-    for (struct mp_iter it = mp_items(masters); mp_iter_next(&it);) {
+    mp_each(it, masters) {
         struct str name = mp_str(mp_get(it.value, "name")),
                    build = mp_str(mp_get(it.value, "build"));
         if (!mp_bool(mp_get(it.value, "up"), false) || !build.n) continue;
@@ -80,7 +80,7 @@ static void status_read(struct mp v, struct cluster_status *out)
     status_compare_builds(mp_get(v, "masters"), out);
     out->has_backlog = mp_i64(mp_get(v, "appliedIndex"), 0) < mp_i64(mp_get(v, "commitIndex"), 0);
     buf_auto struct buf problems = BUF_INIT;
-    for (struct mp_iter it = mp_items(mp_get(v, "concerns")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(v, "concerns")) {
         buf_puts(&problems, "\n  ");
         printable_put(mp_str(it.value), &problems);
     }

@@ -168,7 +168,7 @@ struct nodes_wait {
  * while after a node was stopped. */
 static void see_nodes(struct nodes_wait *w, struct mp list, struct arena *memory)
 {
-    for (struct mp_iter it = mp_items(mp_get(list, "items")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(list, "items")) {
         struct mp conditions = mp_path(it.value, "status.conditions"),
                   ready = condition_find(conditions, STR("Ready"));
         struct str name = mp_str(mp_path(it.value, "metadata.name"));

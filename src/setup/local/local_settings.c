@@ -73,7 +73,7 @@ static bool is_decided_by_file(struct mp state, enum setting which)
 {
     struct str name = str_of(setting_rows[which].name);
     if (mp_list_has(mp_get(state, "adopted"), name)) return false;
-    for (struct mp_iter it = mp_items(mp_get(state, "masters")); mp_iter_next(&it);)
+    mp_each(it, mp_get(state, "masters"))
         if (mp_list_has(mp_get(it.value, "superseded"), name)) return true;
     return mp_get_str(mp_get(state, "settings"), name).type != MP_END;
 }

@@ -25,7 +25,7 @@ struct key_rotation {
 
 static int keys_check_masters(const struct key_rotation *c, struct error *err)
 {
-    for (struct mp_iter it = mp_items(c->masters); mp_iter_next(&it);) {
+    mp_each(it, c->masters) {
         struct str name = mp_str(mp_get(it.value, "name"));
         mem_auto char *removal = printable_command("logship master remove %.*s", STR_ARGS(name));
         if (!mp_bool(mp_get(it.value, "up"), false))
@@ -65,7 +65,7 @@ static int keys_step(const struct key_rotation *c, const char *step, struct str 
                                      key.n ? "&key=" : "", STR_ARGS(key));
     const struct session_call call = {
         .method = "POST", .path = path, .body = body, .content_type = "text/plain"};
-    for (struct mp_iter it = mp_items(c->masters); mp_iter_next(&it);) {
+    mp_each(it, c->masters) {
         struct str name = mp_str(mp_get(it.value, "name")), api = mp_str(mp_get(it.value, "api"));
         session_auto struct session *s = NULL;
         int rc = managed_open(c->access, api, "logship-keys", &s, err);

@@ -140,8 +140,7 @@ void machine_config_merge(const struct machine *m, const struct service *s,
     if (has_new_config(m)) {
         const struct mp keys = mp_get(mp_read_buf(&s->config->yaml.packed), s->verb);
         options_file_take_back(options, file_lacks_option, s);
-        for (struct mp_iter it = mp_items(keys); mp_iter_next(&it);)
-            options_file_set_aside(options, istr_printf("--%.*s", STR_ARGS(it.key)));
+        mp_each(it, keys) options_file_set_aside(options, istr_printf("--%.*s", STR_ARGS(it.key)));
         options_file_set(options, "--config", machine_file(m, CONFIG_FILE_NAME));
         note_digest(options);
     }

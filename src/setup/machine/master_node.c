@@ -69,7 +69,7 @@ int master_node_find_master(struct session *s, struct mp members, const char *ma
 {
     session_answer_auto struct session_answer a = {0};
     *out = (struct str){0};
-    for (struct mp_iter it = mp_items(members); mp_iter_next(&it);) {
+    mp_each(it, members) {
         struct str host = mp_str(mp_get(it.value, "host")), rest = host, first = {0};
         str_split(&rest, '.', &first);
         if (!host.n || (!str_is(host, machine) && !str_is(first, machine))) continue;
@@ -79,7 +79,7 @@ int master_node_find_master(struct session *s, struct mp members, const char *ma
     /* A master that is down or runs an older version has not reported its host name, so the Nodes are searched as
      * well. */
     int rc = session_fetch(s, SESSION_CALL(.path = ROLE_NODES), &a, err);
-    for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&a.packed), "items")); mp_iter_next(&it);)
+    mp_each(it, mp_get(mp_read_buf(&a.packed), "items"))
         if (mp_is(mp_path(it.value, "metadata.name"), machine))
             *out = member_at(members, master_address(it.value));
     return rc;
@@ -106,7 +106,7 @@ int master_node_unmark_former(struct session *s, struct mp members, const char *
 void master_node_warn_of_two(struct mp members, const char *removed)
 {
     unsigned voters = 0;
-    for (struct mp_iter it = mp_items(members); mp_iter_next(&it);)
+    mp_each(it, members)
         voters +=
             mp_bool(mp_get(it.value, "votes"), false) && !mp_is(mp_get(it.value, "name"), removed);
     if (voters == 2)

@@ -36,7 +36,7 @@ static void put_exceptions(const struct machine *m, struct mp masters, struct bu
     if (given) buf_puts(list, given);
     if (str_is(buf_str(list), "*")) return;
     for (size_t i = 0; i < COUNT_OF(local); i++) add_exception(list, str_of(local[i]));
-    for (struct mp_iter it = mp_items(masters); mp_iter_next(&it);)
+    mp_each(it, masters)
         add_exception(list, address_host(istr_get(mp_str(mp_get(it.value, "api")))));
     for (unsigned use = 0; use < RANGE_USES; use++)
         for (unsigned i = 0; i < m->ranges.count[use]; i++)

@@ -52,7 +52,7 @@ static void revocation_warn_of_masters(struct mp members)
 {
     struct mp build = mp_get(mp_at(members, 0), "build");
     bool builds_differ = false;
-    for (struct mp_iter it = mp_items(members); mp_iter_next(&it);) {
+    mp_each(it, members) {
         if (mp_bool(mp_get(it.value, "up"), false))
             builds_differ |= !mp_same(mp_get(it.value, "build"), build);
         else

@@ -86,7 +86,7 @@ int tokens_list(struct session *s, struct buf *packed, struct error *err)
 void tokens_print(struct mp list)
 {
     printf("%-10s %-8s %-10s %s\n", "ID", "FOR", "EXPIRES", "USED BY");
-    for (struct mp_iter it = mp_items(mp_get(list, "tokens")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(list, "tokens")) {
         buf_auto struct buf end = BUF_INIT;
         struct str user = mp_str(mp_get(it.value, "usedBy"));
         int64_t expires_s = time_parse_s(mp_str(mp_get(it.value, "expires"))),

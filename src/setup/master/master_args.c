@@ -301,7 +301,7 @@ static bool log_path_is_harmless(const char *path)
 
 void received_args_add(struct mp words, struct option_list *out)
 {
-    for (struct mp_iter it = mp_items(words); mp_iter_next(&it);) {
+    mp_each(it, words) {
         istr word = istr_get(mp_str(it.value));
         if (!word_may_name_a_path(word)) {
             option_list_add(out, word);

@@ -48,7 +48,7 @@ static int confirm_absence(struct preflight *p, const struct kind_version *v, co
     struct mp resources = mp_get(mp_read_buf(&answer.packed), "resources");
     /* Every server has the core group. */
     *is_absent = answer.status == 404 ? *v->group != '\0' : resources.type == MP_ARRAY;
-    for (struct mp_iter it = mp_items(resources); mp_iter_next(&it);)
+    mp_each(it, resources)
         if (mp_is(mp_get(it.value, "name"), v->kind->resource)) *is_absent = false;
     if (!*is_absent) report_unread(p, list, "the server should have it, but returns 404");
     return 0;

@@ -27,8 +27,7 @@ static int find_endpoints(struct preflight *p, struct mp service, bool *is_dead,
     if (!rc) rc = get_named(p, "endpoints", service, &endpoints, err);
     if (rc || !own.status || !endpoints.status) return rc;
     *is_dead = !mp_is(mp_path(mp_read_buf(&own.packed), "spec.type"), "ExternalName");
-    for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&endpoints.packed), "subsets"));
-         mp_iter_next(&it);)
+    mp_each(it, mp_get(mp_read_buf(&endpoints.packed), "subsets"))
         if (mp_get(it.value, "addresses").count) *is_dead = false;
     return 0;
 }

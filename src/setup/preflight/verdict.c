@@ -66,7 +66,7 @@ static bool is_created_by_cluster(const struct kind *kind, struct mp doc)
 /* Returns whether a client has written the object through this API version. */
 static bool was_written_in(struct mp doc, const struct kind_version *v)
 {
-    for (struct mp_iter it = mp_items(mp_path(doc, "metadata.managedFields")); mp_iter_next(&it);)
+    mp_each(it, mp_path(doc, "metadata.managedFields"))
         if (mp_is(mp_get(it.value, "apiVersion"), v->api_version) &&
             !mp_str(mp_get(it.value, "subresource")).n)
             return true;

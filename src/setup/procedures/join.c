@@ -114,8 +114,7 @@ static void join_await_being_seen(const struct machine *m, const char *other)
     for (struct polling p = polling_start(WAIT_MS, LOOK_MS); !seen && polling_next(&p);) {
         if (join_call(other, tls, "/logship/status", (struct str){0}, CALL_MS, &answer, NULL))
             break;
-        for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&answer), "masters"));
-             mp_iter_next(&it);)
+        mp_each(it, mp_get(mp_read_buf(&answer), "masters"))
             seen |=
                 mp_is(mp_get(it.value, "name"), name) && mp_bool(mp_get(it.value, "serves"), false);
     }
@@ -161,7 +160,7 @@ static bool move_is_known(const struct machine *m, const char *master, struct tl
     const char *name = master_setup_name(m);
     if (join_call(master, tls, "/logship/masters", (struct str){0}, CALL_MS, &answer, NULL))
         return false;
-    for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&answer), "members")); mp_iter_next(&it);)
+    mp_each(it, mp_get(mp_read_buf(&answer), "members"))
         if (mp_is(mp_get(it.value, "name"), name))
             return mp_is(mp_get(it.value, "address"), master_setup_peer(m));
     return false;

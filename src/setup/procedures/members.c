@@ -212,7 +212,7 @@ int members_replace_local(const char *dir, unsigned long long lost,
 /* Returns the peer address of the master with this name if it is up, and otherwise NULL. */
 static const char *running_address(struct mp members, const char *name)
 {
-    for (struct mp_iter it = mp_items(members); mp_iter_next(&it);)
+    mp_each(it, members)
         if (mp_is(mp_get(it.value, "name"), name) && mp_bool(mp_get(it.value, "up"), false))
             return istr_get(mp_str(mp_get(it.value, "address")));
     return NULL;
@@ -256,7 +256,7 @@ static int local_removed(const char *dir, unsigned long long id, struct error *e
 static int remove_check_name(struct session *s, struct mp members, const char *name,
                              struct error *err)
 {
-    for (struct mp_iter it = mp_items(members); mp_iter_next(&it);)
+    mp_each(it, members)
         if (mp_is(mp_get(it.value, "name"), name)) return 0;
     struct str master;
     int rc = master_node_find_master(s, members, name, &master, err);

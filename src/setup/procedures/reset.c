@@ -79,8 +79,7 @@ static void show_plan(const struct reset_cluster *c, const struct reset_files *f
                    m->config_dir);
     if (c->verdict == RESET_LAST && reset_cluster_get(c, "/api/v1/nodes", &nodes)) {
         unsigned others = 0;
-        for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&nodes.packed), "items"));
-             mp_iter_next(&it);)
+        mp_each(it, mp_get(mp_read_buf(&nodes.packed), "items"))
             others += !mp_is(mp_path(it.value, "metadata.name"), m->name);
         if (others)
             printf("  - the control plane of %u other node%s\n", others, others == 1 ? "" : "s");

@@ -41,11 +41,10 @@ static void processes_list(struct cluster_processes *c)
     const struct mp status = cluster_processes_status(c), all = mp_path(status, "sites.masters");
     bool follows = mp_bool(mp_path(status, "sites.follows"), false);
     processes_forget_masters(c);
-    for (struct mp_iter it = mp_items(all); mp_iter_next(&it);)
+    mp_each(it, all)
         if (mp_is(mp_get(it.value, "role"), "follower"))
             processes_add(c, PROCESS_STANDBY, it.value);
-    for (struct mp_iter it = mp_items(follows ? all : mp_get(status, "masters"));
-         mp_iter_next(&it);)
+    mp_each(it, follows ? all : mp_get(status, "masters"))
         if (!mp_is(mp_get(it.value, "role"), "follower")) processes_add(c, PROCESS_VOTER, it.value);
 }
 
@@ -111,8 +110,7 @@ int cluster_processes_refresh(struct cluster_processes *c, struct error *err)
 struct mp cluster_process_status(struct mp status, const struct cluster_process *p)
 {
     bool is_voter = p->role == PROCESS_VOTER;
-    for (struct mp_iter it = mp_items(mp_path(status, is_voter ? "masters" : "sites.masters"));
-         mp_iter_next(&it);)
+    mp_each(it, mp_path(status, is_voter ? "masters" : "sites.masters"))
         if (mp_is(mp_get(it.value, is_voter ? "name" : "apiAddress"), p->name)) return it.value;
     return (struct mp){.type = MP_END};
 }

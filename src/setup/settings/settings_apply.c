@@ -126,7 +126,7 @@ static void list_masters(const struct application *a, struct buf *behind, struct
 {
     buf_clear(behind);
     buf_clear(failed);
-    for (struct mp_iter it = mp_items(field_of(&a->state, "masters")); mp_iter_next(&it);) {
+    mp_each(it, field_of(&a->state, "masters")) {
         bool is_behind =
             mp_i64(mp_get(it.value, "revision"), 0) < mp_i64(field_of(&a->result, "revision"), 0);
         struct buf *list = is_behind                                    ? behind

@@ -18,7 +18,7 @@ void settings_put_shown(struct mp document, const char *legacy_behavior, bool wi
                         struct buf *packed)
 {
     record_list_auto struct record_list pairs = {0};
-    for (struct mp_iter it = mp_items(document); mp_iter_next(&it);)
+    mp_each(it, document)
         record_list_add_pair(&pairs, it.key,
                              is_secret(it.key) && !with_secrets ? FIELD_TEXT(NULL, SETTING_HIDDEN)
                                                                 : FIELD_VALUE(NULL, it.value));
@@ -84,9 +84,8 @@ static void put_change(struct str name, struct mp before, struct mp after, struc
 
 void settings_put_diff(struct mp before, struct mp after, struct buf *out)
 {
-    for (struct mp_iter it = mp_items(before); mp_iter_next(&it);)
-        put_change(it.key, it.value, mp_get_str(after, it.key), out);
-    for (struct mp_iter it = mp_items(after); mp_iter_next(&it);) {
+    mp_each(it, before) put_change(it.key, it.value, mp_get_str(after, it.key), out);
+    mp_each(it, after) {
         const struct mp old = mp_get_str(before, it.key);
         if (old.type == MP_END) put_change(it.key, old, it.value, out);
     }
@@ -138,7 +137,7 @@ static void put_note(const struct note *n, struct mp masters, struct mp master, 
     buf_auto struct buf names = BUF_INIT;
     const struct mp value = mp_get(master, n->field);
     if (value.type == MP_ARRAY ? !value.count : mp_bool(value, false) == n->is_negated) return;
-    for (struct mp_iter it = mp_items(masters); mp_iter_next(&it);) {
+    mp_each(it, masters) {
         if (!str_eq(mp_get(it.value, n->field).raw, value.raw)) continue;
         if (it.value.raw.p < master.raw.p) return;
         buf_puts(&names, names.len ? ", " : "");
@@ -157,6 +156,5 @@ void settings_put_notes(struct mp state, const char *prefix, struct buf *out)
         put_names(adopted, false, out);
     }
     for (size_t i = 0; i < COUNT_OF(notes); i++)
-        for (struct mp_iter it = mp_items(masters); mp_iter_next(&it);)
-            put_note(&notes[i], masters, it.value, prefix, out);
+        mp_each(it, masters) put_note(&notes[i], masters, it.value, prefix, out);
 }

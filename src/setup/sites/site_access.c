@@ -98,7 +98,7 @@ int sites_change_on_leader(struct session *s, const struct access_options *acces
 
 struct mp sites_find_master(struct mp sites, const char *field, const char *value)
 {
-    for (struct mp_iter it = mp_items(mp_get(sites, "masters")); mp_iter_next(&it);)
+    mp_each(it, mp_get(sites, "masters"))
         if (value ? mp_is(mp_get(it.value, field), value) : mp_bool(mp_get(it.value, field), false))
             return it.value;
     return (struct mp){.type = MP_END};
@@ -107,7 +107,7 @@ struct mp sites_find_master(struct mp sites, const char *field, const char *valu
 bool sites_majority_is_back(struct mp sites, struct str site)
 {
     unsigned listed = 0, back = 0;
-    for (struct mp_iter it = mp_items(mp_get(sites, "masters")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(sites, "masters")) {
         if (!str_eq(mp_str(mp_get(it.value, "site")), site)) continue;
         listed++;
         back += sites_master_is_ready(it.value);

@@ -14,7 +14,7 @@ static int check_not_promoted(struct session *s, const struct access_options *ac
     int rc = sites_fetch(s, &own, err);
     if (rc) return rc;
     struct mp sites = mp_read_buf(&own.packed);
-    for (struct mp_iter it = mp_items(mp_get(sites, "masters")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(sites, "masters")) {
         struct str api = site_master_api(it.value);
         if ((!str_is(api, name) && !mp_is(mp_get(it.value, "site"), name)) ||
             sites_describe_at(access, api, &other, NULL))

@@ -68,7 +68,7 @@ static bool loss_is_later(struct mp a, struct mp b)
 struct mp sites_find_loss(struct mp sites)
 {
     struct mp best = {.type = MP_END};
-    for (struct mp_iter it = mp_items(mp_get(sites, "masters")); mp_iter_next(&it);)
+    mp_each(it, mp_get(sites, "masters"))
         if (mp_bool(mp_get(it.value, "answers"), false) && loss_is_later(it.value, best))
             best = it.value;
     return best;
@@ -99,8 +99,7 @@ void sites_put_screen(struct mp sites, const struct time_zone *zone, bool colour
                                          "LAG",  "HOST",   "API"};
     struct grid g = {0};
     grid_titles(&g, titles, COUNT_OF(titles));
-    for (struct mp_iter it = mp_items(mp_get(sites, "masters")); mp_iter_next(&it);)
-        put_site_master(&g, it.value);
+    mp_each(it, mp_get(sites, "masters")) put_site_master(&g, it.value);
     grid_write(&g, colours, out);
     grid_free(&g);
     buf_putc(out, '\n');

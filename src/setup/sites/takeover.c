@@ -61,7 +61,7 @@ static bool await_leader(const struct access_options *access, struct mp before, 
                          unsigned patience_ms, struct session_answer *out)
 {
     for (struct polling p = polling_start(patience_ms, LOOK_MS); polling_next(&p);)
-        for (struct mp_iter it = mp_items(mp_get(before, "masters")); mp_iter_next(&it);)
+        mp_each(it, mp_get(before, "masters"))
             if (was_up_at(it.value, site) && knows_new_leader(access, before, it.value, out))
                 return true;
     return false;
@@ -72,7 +72,7 @@ static void await_new_voters(const struct access_options *access, struct mp befo
 {
     session_answer_auto struct session_answer a = {0};
     struct polling p = polling_start(VOTERS_PATIENCE_MS, LOOK_MS);
-    for (struct mp_iter it = mp_items(mp_get(before, "masters")); mp_iter_next(&it);)
+    mp_each(it, mp_get(before, "masters"))
         while (was_up_at(it.value, site) && !knows_new_leader(access, before, it.value, &a))
             if (!polling_next(&p)) return;
 }
@@ -83,7 +83,7 @@ static int explain_no_leader(const struct access_options *access, struct mp befo
 {
     session_answer_auto struct session_answer a = {0};
     unsigned listed = 0, running = 0;
-    for (struct mp_iter it = mp_items(mp_get(before, "masters")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(before, "masters")) {
         if (!str_eq(text_at(it.value, "site"), site)) continue;
         listed++;
         running += !sites_describe_at(access, site_master_api(it.value), &a, err);
@@ -110,7 +110,7 @@ static int await_founding(const struct access_options *access, struct mp before,
 static void print_new_names(struct mp sites)
 {
     buf_auto struct buf names = BUF_INIT;
-    for (struct mp_iter it = mp_items(mp_path(sites, "view.founders")); mp_iter_next(&it);)
+    mp_each(it, mp_path(sites, "view.founders"))
         buf_printf(&names, "%sm%lld at %.*s", names.len ? ", " : "", number_of(it.value, "id"),
                    STR_ARGS(address_host(istr_get(text_at(it.value, "peer")))));
     if (names.len) print_line(stdout, "Its masters have new names: %s.", names.data);
@@ -131,7 +131,7 @@ static int choose_site(struct mp sites, struct str *out, struct error *err)
     struct str leading = text_at(sites, "leading");
     *out = mp_bool(mp_get(sites, "follows"), false) ? text_at(sites, "self") : (struct str){0};
     if (out->n) return 0;
-    for (struct mp_iter it = mp_items(mp_get(sites, "masters")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(sites, "masters")) {
         struct str site = text_at(it.value, "site");
         if (str_eq(site, leading) || str_eq(site, *out)) continue;
         if (out->n)
@@ -311,8 +311,7 @@ int takeover_promote(struct session *s, const struct access_options *access,
 static long long branch_of(struct mp sites)
 {
     long long id = 0;
-    for (struct mp_iter it = mp_items(mp_path(sites, "view.branches")); mp_iter_next(&it);)
-        id = number_of(it.value, "id");
+    mp_each(it, mp_path(sites, "view.branches")) id = number_of(it.value, "id");
     return id;
 }
 
@@ -321,7 +320,7 @@ static void list_own_side(const struct access_options *access, struct mp sites, 
                           struct buf *silent)
 {
     session_answer_auto struct session_answer a = {0};
-    for (struct mp_iter it = mp_items(mp_get(sites, "masters")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(sites, "masters")) {
         struct str api = site_master_api(it.value);
         if (!mp_bool(mp_get(it.value, "sameBranch"), false) &&
             !str_eq(text_at(it.value, "site"), text_at(sites, "leading")))

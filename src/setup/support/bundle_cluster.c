@@ -111,8 +111,7 @@ static void note_unknown_nodes(struct support_bundle *b, struct mp nodes,
 {
     for (size_t i = 0; i < names->count; i++) {
         bool exists = false;
-        for (struct mp_iter it = mp_items(nodes); mp_iter_next(&it);)
-            exists |= mp_is(mp_path(it.value, "metadata.name"), names->items[i]);
+        mp_each(it, nodes) exists |= mp_is(mp_path(it.value, "metadata.name"), names->items[i]);
         if (!exists)
             support_note(&b->silent, names->items[i],
                          &(struct error){.text = "there is no such node"});
@@ -139,7 +138,7 @@ static void add_nodes(struct support_bundle *b, struct cluster_processes *c,
     support_add_document(b, "cluster", NULL, "nodes.json", nodes);
     note_unknown_nodes(b, nodes, only);
     error_set(&why, E_BUSY, "the masters reach nodes only while they have a quorum");
-    for (struct mp_iter it = mp_items(nodes); mp_iter_next(&it);) {
+    mp_each(it, nodes) {
         struct cluster_process node = cluster_process_of_node(it.value);
         progress_line_count("node", ++done, nodes.count);
         if (!cluster_node_has_server(it.value) || !is_chosen(only, node.name)) continue;

@@ -129,7 +129,7 @@ static bool masters_have_changed(const struct upgrade *u)
 {
     const struct mp status = cluster_processes_status(&u->cluster);
     size_t count = mp_get(status, "masters").count;
-    for (struct mp_iter it = mp_items(mp_path(status, "sites.masters")); mp_iter_next(&it);)
+    mp_each(it, mp_path(status, "sites.masters"))
         count += mp_is(mp_get(it.value, "role"), "follower");
     for (size_t i = 0; i < u->cluster.master_count; i++)
         if (cluster_process_status(status, u->masters[i].process).type == MP_END) return true;
@@ -205,7 +205,7 @@ int upgrade_list_older_nodes(struct upgrade *u, const char *version, struct buf 
     record_list_auto struct record_list list = {0};
     int rc = fetch_nodes(u, &list, err);
     if (rc) return rc;
-    for (struct mp_iter it = mp_items(record_list_end(&list)); mp_iter_next(&it);) {
+    mp_each(it, record_list_end(&list)) {
         struct cluster_process process = cluster_process_of_node(it.value);
         struct upgrade_member m = {.process = &process};
         struct str runs = node_agent_version(it.value);
@@ -229,7 +229,7 @@ int upgrade_list_nodes(struct upgrade *u, struct buf *obstacles, struct error *e
     const struct mp nodes = record_list_end(&list);
     u->nodes = mem_resize(u->nodes, (nodes.count + 1) * sizeof *u->nodes);
     u->node_count = u->nodes_left_out = u->foreign_nodes = 0;
-    for (struct mp_iter it = mp_items(nodes); mp_iter_next(&it);) {
+    mp_each(it, nodes) {
         struct upgrade_node *n = &u->nodes[u->node_count];
         struct error why = {0};
         if (!node_agent_version(it.value).p || !cluster_node_has_server(it.value)) {

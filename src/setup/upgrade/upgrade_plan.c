@@ -182,7 +182,7 @@ static bool is_about_disk(struct str problem)
 static size_t count_like(struct mp problems, struct str text, struct mp down_nodes)
 {
     size_t count = 0;
-    for (struct mp_iter it = mp_items(problems); mp_iter_next(&it);) {
+    mp_each(it, problems) {
         struct str a = text, b = mp_str(it.value), word;
         bool is_same = true;
         do is_same = str_eq(word = next_lasting_word(&a), next_lasting_word(&b));
@@ -202,7 +202,7 @@ int upgrade_check_problems(struct mp status, struct mp baseline, struct mp down_
 {
     const struct mp now = mp_get(status, "concerns"), before = mp_get(baseline, "concerns");
     if (now.type != MP_ARRAY) return error_set(err, E_BUSY, "the status has no list of problems");
-    for (struct mp_iter it = mp_items(now); mp_iter_next(&it);)
+    mp_each(it, now)
         if (!is_about_down_node(mp_str(it.value), down_nodes) && !is_about_loss(mp_str(it.value)) &&
             !is_about_disk(mp_str(it.value)) &&
             count_like(now, mp_str(it.value), down_nodes) >

@@ -70,7 +70,7 @@ uint64_t upgrade_supported_format(const struct upgrade *u)
 {
     const struct mp status = cluster_processes_status(&u->cluster);
     int64_t least = INT64_MAX;
-    for (struct mp_iter it = mp_items(mp_get(status, "masters")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(status, "masters")) {
         int64_t format = mp_i64(mp_get(it.value, "format"), 0);
         if (format < least) least = format;
     }
@@ -272,8 +272,7 @@ static void print_plan(const struct upgrade *u, const char *backup_dir)
     if (u->foreign_nodes)
         upgrade_say("%zu node%s with a kubelet or simulated pods will not be restarted.",
                     u->foreign_nodes, plural(u->foreign_nodes));
-    for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&u->baseline), "concerns"));
-         mp_iter_next(&it);)
+    mp_each(it, mp_get(mp_read_buf(&u->baseline), "concerns"))
         upgrade_say("This problem is accepted: %.*s", STR_ARGS(mp_str(it.value)));
 }
 

@@ -100,7 +100,7 @@ bool admit_node_ranges(struct admission_request *r)
 {
     struct mp given = mp_path(r->body, "spec.podCIDRs");
     if (mp_same(given, mp_path(r->old, "spec.podCIDRs")) && given.count) return true;
-    for (struct mp_iter it = mp_items(given); mp_iter_next(&it);)
+    mp_each(it, given)
         if (!is_free(r, mp_str(it.value))) return false;
     if (!given.count && r->command->wants_ranges) give_ranges(r);
     return true;

@@ -152,7 +152,7 @@ static struct mp addresses_of(const struct object *node)
 static void addresses_count(struct node_ranges *n, const struct object *node, bool adds)
 {
     if (!node) return;
-    for (struct mp_iter it = mp_items(addresses_of(node)); mp_iter_next(&it);) {
+    mp_each(it, addresses_of(node)) {
         struct ip ip;
         if (!ip_parse(mp_str(mp_get(it.value, "address")), &ip)) continue;
         const struct ip_range range = {ip, 8 * ip.size};
@@ -216,7 +216,7 @@ typedef void range_fn(struct node_ranges *n, struct ip_range range, istr owner);
 static void each_range(struct node_ranges *n, const struct doc *body, istr owner, range_fn *fn)
 {
     struct ip_range range;
-    for (struct mp_iter it = mp_items(doc_path(body, "spec.podCIDRs")); mp_iter_next(&it);)
+    mp_each(it, doc_path(body, "spec.podCIDRs"))
         if (ip_range_parse(mp_str(it.value), &range)) fn(n, range, owner);
 }
 

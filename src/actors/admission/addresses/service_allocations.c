@@ -54,13 +54,12 @@ static void claim_text(struct service_allocations *a, struct str text, enum clai
 static void claim_service(struct service_allocations *a, const struct doc *body, enum claim claim)
 {
     struct mp spec = doc_path(body, "spec"), all = mp_get(spec, "clusterIPs");
-    for (struct mp_iter it = mp_items(all); mp_iter_next(&it);)
-        claim_text(a, mp_str(it.value), claim);
+    mp_each(it, all) claim_text(a, mp_str(it.value), claim);
     /* The Service was stored by an older version, without spec.clusterIPs. */
     if (!all.count) claim_text(a, mp_str(mp_get(spec, "clusterIP")), claim);
     claim_number(&a->ports, service_port_index(mp_i64(mp_get(spec, "healthCheckNodePort"), 0)),
                  claim);
-    for (struct mp_iter it = mp_items(mp_get(spec, "ports")); mp_iter_next(&it);)
+    mp_each(it, mp_get(spec, "ports"))
         claim_number(&a->ports, service_port_index(mp_i64(mp_get(it.value, "nodePort"), 0)), claim);
 }
 

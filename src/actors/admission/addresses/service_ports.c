@@ -25,7 +25,7 @@ static int64_t any_port(struct allocation *n)
 static bool had_outside(const struct allocation *n, int64_t port)
 {
     struct mp ports = mp_get(n->old, "ports");
-    for (struct mp_iter it = mp_items(ports); mp_iter_next(&it);)
+    mp_each(it, ports)
         if (mp_i64(mp_get(it.value, "nodePort"), 0) == port) return true;
     return false;
 }
@@ -92,7 +92,7 @@ static int64_t shared_port(const struct allocation *n, struct mp port)
 static bool admit_missing_ports(struct allocation *n, struct mp ports)
 {
     record_list_auto struct record_list list = {0};
-    for (struct mp_iter it = mp_items(ports); mp_iter_next(&it);) {
+    mp_each(it, ports) {
         int64_t port = mp_i64(mp_get(it.value, "nodePort"), 0);
         if (!port) {
             port = shared_port(n, it.value);
@@ -109,7 +109,7 @@ static bool admit_missing_ports(struct allocation *n, struct mp ports)
 static void look_back(struct allocation *n)
 {
     struct mp ports = mp_get(n->old, "ports");
-    for (struct mp_iter it = mp_items(ports); mp_iter_next(&it);) {
+    mp_each(it, ports) {
         uint32_t index = service_port_index(mp_i64(mp_get(it.value, "nodePort"), 0));
         if (index != NUMBER_POOL_NONE) n->ports[index] |= HAD;
     }

@@ -54,7 +54,7 @@ static bool put_mounts(void *ctx, struct mp container, struct buf *out)
 {
     const char *volume = ctx;
     struct mp mounts = mp_get(container, "volumeMounts");
-    for (struct mp_iter it = mp_items(mounts); mp_iter_next(&it);) {
+    mp_each(it, mounts) {
         if (!mp_is(mp_get(it.value, "mountPath"), TOKEN_MOUNT)) continue;
         mp_put(out, container); /* The container has its own mount at this path. */
         return false;
@@ -90,7 +90,7 @@ static void name_bound(struct mp volumes, const struct object *account, char nam
     static const char letters[] = "bcdfghjklmnpqrstvwxz2456789";
     enum { RANDOM = 5 };
     *exists = true;
-    for (struct mp_iter it = mp_items(volumes); mp_iter_next(&it);) {
+    mp_each(it, volumes) {
         copy_name(it.value, name);
         if (str_starts(str_of(name), VOLUME_PREFIX)) return;
     }
@@ -120,7 +120,7 @@ static bool mount_bound(struct admission_request *r, const struct object *accoun
 static struct object *secret_of(struct world *w, const struct object *account)
 {
     struct mp secrets = doc_path(account->body, "secrets");
-    for (struct mp_iter it = mp_items(secrets); mp_iter_next(&it);) {
+    mp_each(it, secrets) {
         struct object *o =
             world_get(w, kind_secret, account->id->ns, mp_str(mp_get(it.value, "name")));
         if (o && token_is_of(o, account)) return o;
@@ -134,7 +134,7 @@ static void name_secret(struct mp volumes, struct str secret, char name[VOLUME_N
                         bool *exists)
 {
     *exists = true;
-    for (struct mp_iter it = mp_items(volumes); mp_iter_next(&it);) {
+    mp_each(it, volumes) {
         if (!str_eq(mp_str(mp_path(it.value, "secret.secretName")), secret)) continue;
         copy_name(it.value, name);
         return;

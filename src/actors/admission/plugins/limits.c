@@ -27,7 +27,7 @@ struct added { /* The names of the resources that received a default. */
 static void list_missing(struct record_list *out, struct mp have, struct mp defaults,
                          struct added *added)
 {
-    for (struct mp_iter it = mp_items(defaults); mp_iter_next(&it);) {
+    mp_each(it, defaults) {
         if (mp_get_str(have, it.key).type != MP_END || added->count == NAMES_MAX) continue;
         record_list_add_pair(out, it.key, FIELD_VALUE(NULL, it.value));
         added->names[added->count++] = it.key;
@@ -80,7 +80,7 @@ static void annotate(struct admission_request *r, const struct buf *message)
 static bool has_no_negative(struct admission_request *r, const char *list, unsigned at,
                             struct mp resources, const char *side)
 {
-    for (struct mp_iter it = mp_items(mp_get(resources, side)); mp_iter_next(&it);) {
+    mp_each(it, mp_get(resources, side)) {
         if (!str_starts(mp_str(it.value), "-")) continue;
         decision_invalid(r->out, r->actor,
                          "spec.%s[%u].resources.%s[%.*s]: Invalid value: \"%.*s\": must be greater "
@@ -101,7 +101,7 @@ static bool container_fits(struct admission_request *r, const char *list, unsign
         !has_no_negative(r, list, at, resources, "requests"))
         return false;
     struct mp limits = mp_get(resources, "limits");
-    for (struct mp_iter it = mp_items(mp_get(resources, "requests")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(resources, "requests")) {
         int64_t requested, most;
         struct str request = mp_str(it.value);
         if (!quantity_milli(request, &requested) ||
@@ -132,7 +132,7 @@ bool admit_limits(struct admission_request *r)
     for (struct actor *a = world_first(r->world, kind_limitrange, ns); a; a = world_next(a, ns)) {
         struct mp items = doc_path(a->object->body, "spec.limits");
         buf_auto struct buf message = BUF_INIT;
-        for (struct mp_iter it = mp_items(items); mp_iter_next(&it);) {
+        mp_each(it, items) {
             if (!mp_is(mp_get(it.value, "type"), "Container")) continue;
             struct filling f = {mp_get(it.value, "default"), mp_get(it.value, "defaultRequest"),
                                 "container", &message};

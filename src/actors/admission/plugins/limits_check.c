@@ -102,7 +102,7 @@ static void check_one(struct findings *f, struct mp item, struct mp of, amount_f
     struct str type = mp_str(mp_get(item, "type"));
     for (unsigned i = 0; i < COUNT_OF(constraints); i++) {
         struct mp limits = mp_get(item, constraints[i].field);
-        for (struct mp_iter it = mp_items(limits); mp_iter_next(&it);) {
+        mp_each(it, limits) {
             struct usage u = {str_is(type, "Pod")         ? "Pod"
                               : str_is(type, "Container") ? "Container"
                                                           : "PersistentVolumeClaim",
@@ -118,8 +118,7 @@ static void check_pod(struct findings *f, struct mp item, struct mp spec)
     if (!mp_is(mp_get(item, "type"), "Container")) return;
     static const char *const lists[] = {"containers", "initContainers"};
     for (unsigned i = 0; i < 2; i++)
-        for (struct mp_iter it = mp_items(mp_get(spec, lists[i])); mp_iter_next(&it);)
-            check_one(f, item, it.value, amount_of_container);
+        mp_each(it, mp_get(spec, lists[i])) check_one(f, item, it.value, amount_of_container);
 }
 
 bool admit_limits_check(struct admission_request *r)
@@ -129,7 +128,7 @@ bool admit_limits_check(struct admission_request *r)
     struct mp spec = mp_get(r->body, "spec");
     for (struct actor *a = world_first(r->world, kind_limitrange, ns); a; a = world_next(a, ns)) {
         struct mp items = doc_path(a->object->body, "spec.limits");
-        for (struct mp_iter it = mp_items(items); mp_iter_next(&it);) {
+        mp_each(it, items) {
             if (r->actor->kind == kind_pod)
                 check_pod(&f, it.value, spec);
             else if (mp_is(mp_get(it.value, "type"), "PersistentVolumeClaim"))

@@ -43,8 +43,7 @@ bool admission_each_container(struct admission_request *r, const char *list, con
     if (containers.type != MP_ARRAY || !containers.count) return false;
     record_list_auto struct record_list out = {.count = containers.count};
     bool changed = false;
-    for (struct mp_iter it = mp_items(containers); mp_iter_next(&it);)
-        changed |= one(ctx, it.value, &out.items);
+    mp_each(it, containers) changed |= one(ctx, it.value, &out.items);
     if (changed) admission_set_field(r, FIELD_LIST(list, &out));
     return changed;
 }

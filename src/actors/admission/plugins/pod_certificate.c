@@ -20,8 +20,8 @@ static const struct object *request_find(struct admission_request *r, const stru
 
 static bool pod_mounts_signer(const struct object *pod, struct mp signer)
 {
-    for (struct mp_iter it = mp_items(doc_path(pod->body, "spec.volumes")); mp_iter_next(&it);)
-        for (struct mp_iter s = mp_items(mp_path(it.value, "projected.sources")); mp_iter_next(&s);)
+    mp_each(it, doc_path(pod->body, "spec.volumes"))
+        mp_each(s, mp_path(it.value, "projected.sources"))
             if (mp_same(mp_path(s.value, "podCertificate.signerName"), signer)) return true;
     return false;
 }

@@ -23,7 +23,7 @@ static bool selector_merged(struct admission_request *r, struct mp wanted)
 {
     struct mp given = mp_path(r->body, "spec.nodeSelector");
     record_list_auto struct record_list added = {0};
-    for (struct mp_iter it = mp_items(wanted); mp_iter_next(&it);) {
+    mp_each(it, wanted) {
         struct mp same = mp_get_str(given, it.key);
         struct str mine = mp_str(it.value), theirs = mp_str(same);
         if (same.type != MP_END && !str_eq(mine, theirs))
@@ -59,7 +59,7 @@ static bool covers(struct mp wide, struct mp narrow)
 static bool is_covered(struct mp all, struct mp one)
 {
     bool before = true;
-    for (struct mp_iter it = mp_items(all); mp_iter_next(&it);) {
+    mp_each(it, all) {
         if (it.value.raw.p == one.raw.p)
             before = false;
         else if (covers(it.value, one) && (before || !mp_same(it.value, one)))
@@ -79,7 +79,7 @@ static void tolerations_merged(struct admission_request *r, struct mp wanted)
     if (!wanted.count) return;
     record_write(&both, FIELD_ARRAY(NULL, FIELD_ITEMS_OF(given), FIELD_ITEMS_OF(wanted)));
     struct mp all = mp_read_buf(&both);
-    for (struct mp_iter it = mp_items(all); mp_iter_next(&it);)
+    mp_each(it, all)
         if (all.count > PAIRED_MAX || !is_covered(all, it.value))
             record_list_add(&list, FIELD_VALUE(NULL, it.value));
     admission_set_field(r, FIELD_LIST("spec.tolerations", &list));

@@ -37,7 +37,7 @@ static bool wants_token(struct mp spec, const struct object *account)
 /* Returns whether a map at any depth of `value` has this key. */
 static bool has_key(struct mp value, const char *key)
 {
-    for (struct mp_iter it = mp_items(value); mp_iter_next(&it);)
+    mp_each(it, value)
         if ((value.type == MP_MAP && str_is(it.key, key)) || has_key(it.value, key)) return true;
     return false;
 }

@@ -233,7 +233,7 @@ static void quota_parse(struct quota *q, bool keeps_usage)
         q->entries = mem_zalloc((hard.count + 1) * sizeof *q->entries);
     }
     q->count = 0;
-    for (struct mp_iter it = mp_items(hard); mp_iter_next(&it);) {
+    mp_each(it, hard) {
         struct quota_entry *entry = &q->entries[q->count++];
         entry->name = it.key;
         entry->hard_text = mp_str(it.value);

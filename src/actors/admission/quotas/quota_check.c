@@ -24,7 +24,7 @@ static void put_unspecified(struct buf *out, struct mp spec, const struct quota_
     mem_auto struct str *names = NULL;
     size_t count = 0;
     for (unsigned i = 0; i < COUNT_OF(lists); i++)
-        for (struct mp_iter it = mp_items(lists[i]); mp_iter_next(&it);) {
+        mp_each(it, lists[i]) {
             if (amount_of_container(it.value, which, entry->measure.what).given) continue;
             if (!names)
                 names = mem_alloc(((size_t)lists[0].count + lists[1].count) * sizeof *names);

@@ -20,8 +20,7 @@ void quota_entry_find_classes(struct quota_entry *entry, struct world *w)
 
 static bool claim_controller(const struct doc *body, struct uid *out)
 {
-    for (struct mp_iter it = mp_items(doc_path(body, "metadata.ownerReferences"));
-         mp_iter_next(&it);)
+    mp_each(it, doc_path(body, "metadata.ownerReferences"))
         if (mp_bool(mp_get(it.value, "controller"), false))
             return uid_parse(mp_str(mp_get(it.value, "uid")), out);
     return false;

@@ -116,8 +116,7 @@ static int64_t amount_of_service(const struct measure *m, struct mp body)
     if (!ported) return 0;
     bool automatic = !balanced || mp_bool(mp_get(spec, "allocateLoadBalancerNodePorts"), true);
     int64_t count = 0;
-    for (struct mp_iter it = mp_items(ports); mp_iter_next(&it);)
-        count += automatic || mp_i64(mp_get(it.value, "nodePort"), 0);
+    mp_each(it, ports) count += automatic || mp_i64(mp_get(it.value, "nodePort"), 0);
     return count * ONE;
 }
 
@@ -144,11 +143,9 @@ static int64_t devices_requested(struct mp request, const struct measure *m)
 int64_t measure_devices(const struct measure *m, struct mp claim)
 {
     int64_t sum = 0;
-    for (struct mp_iter it = mp_items(mp_path(claim, "spec.devices.requests"));
-         mp_iter_next(&it);) {
+    mp_each(it, mp_path(claim, "spec.devices.requests")) {
         int64_t most = devices_requested(mp_get(it.value, "exactly"), m);
-        for (struct mp_iter one = mp_items(mp_get(it.value, "firstAvailable"));
-             mp_iter_next(&one);) {
+        mp_each(one, mp_get(it.value, "firstAvailable")) {
             int64_t count = devices_requested(one.value, m);
             if (count > most) most = count;
         }

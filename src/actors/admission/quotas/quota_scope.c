@@ -28,9 +28,9 @@ static bool affinity_leaves_namespace(struct mp affinity)
 {
     struct mp required = mp_get(affinity, "requiredDuringSchedulingIgnoredDuringExecution");
     struct mp preferred = mp_get(affinity, "preferredDuringSchedulingIgnoredDuringExecution");
-    for (struct mp_iter it = mp_items(required); mp_iter_next(&it);)
+    mp_each(it, required)
         if (term_leaves_namespace(it.value)) return true;
-    for (struct mp_iter it = mp_items(preferred); mp_iter_next(&it);)
+    mp_each(it, preferred)
         if (term_leaves_namespace(mp_get(it.value, "podAffinityTerm"))) return true;
     return false;
 }
@@ -79,10 +79,10 @@ bool scope_matches(struct mp quota, const struct kind *kind, struct mp body)
 {
     if (!scope_is_restricted(quota)) return true;
     struct mp none = {0};
-    for (struct mp_iter it = mp_items(mp_get(quota, "scopes")); mp_iter_next(&it);)
+    mp_each(it, mp_get(quota, "scopes"))
         if (!takes(kind, body, mp_str(it.value), none)) return false;
     struct mp selector = mp_path(quota, "scopeSelector.matchExpressions");
-    for (struct mp_iter it = mp_items(selector); mp_iter_next(&it);)
+    mp_each(it, selector)
         if (!takes(kind, body, mp_str(mp_get(it.value, "scopeName")), it.value)) return false;
     return true;
 }

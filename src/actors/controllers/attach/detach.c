@@ -30,7 +30,7 @@ static struct listed_volumes listed_read(const struct object *node, const char *
     struct listed_volumes l = {.items = mem_alloc((list.count + 1) * sizeof *l.items)};
     struct listed_volume *next = l.items;
     struct str driver, handle;
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+    mp_each(it, list) {
         if (!csi_volume_name_split(entry_name(it.value), &driver, &handle)) continue;
         *next = (struct listed_volume){csi_attachment_name(driver, handle, object_name(node)),
                                        entry_name(it.value)};
@@ -120,7 +120,7 @@ static bool write_attached(const struct node_view *v, struct work_item *item,
 {
     struct mp old = mp_get(doc_root(status_doc(v->node->status)), "volumesAttached");
     record_list_auto struct record_list list = {0};
-    for (struct mp_iter it = mp_items(old); mp_iter_next(&it);)
+    mp_each(it, old)
         if (!str_starts(entry_name(it.value), CSI_VOLUME_PREFIX))
             record_list_add(&list, FIELD_VALUE(NULL, it.value));
     for (size_t i = 0; i < set->count; i++) add_attached(v, set->items[i], &list);

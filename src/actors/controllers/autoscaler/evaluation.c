@@ -95,7 +95,7 @@ static bool status_is_news(const struct object *hpa, const struct doc *status, u
     schema_fit_level(hpa->id->kind, true, doc_root(status), level, &stored);
     struct mp before = doc_root(status_doc(hpa->status)), after = mp_read_buf(&stored);
     if (before.type != MP_MAP || before.count != after.count) return true;
-    for (struct mp_iter it = mp_items(after); mp_iter_next(&it);) {
+    mp_each(it, after) {
         struct mp was = mp_get_str(before, it.key);
         if (mp_same(was, it.value)) continue;
         if (!str_is(it.key, "currentMetrics")) return true;
@@ -109,7 +109,7 @@ static void set_generation(struct evaluation *e)
 {
     int64_t generation = (int64_t)object_generation(e->hpa);
     record_list_auto struct record_list conditions = {0};
-    for (struct mp_iter it = mp_items(doc_path(e->status, "conditions")); mp_iter_next(&it);)
+    mp_each(it, doc_path(e->status, "conditions"))
         record_list_add(&conditions,
                         FIELD_EDIT(NULL, it.value, FIELD_INT("observedGeneration", generation)));
     doc_auto struct doc *before = e->status;

@@ -148,7 +148,7 @@ bool scaler_has_answers(struct scaler *s, struct object *hpa, uint64_t cause)
     s->asked_for = doc_ref(hpa->body);
     s->asked_cause = cause;
     s->answers = mem_zalloc((metrics.count + 1UL) * sizeof *s->answers);
-    for (struct mp_iter it = mp_items(metrics); mp_iter_next(&it);) {
+    mp_each(it, metrics) {
         struct metric_answer *a = &s->answers[s->answer_count++];
         a->scaler = s;
         if (s->answers_missing == CALLS_OF_ONE)
@@ -166,7 +166,7 @@ bool scaler_has_answers(struct scaler *s, struct object *hpa, uint64_t cause)
 
 bool scaler_needs_nodes(struct autoscaler *c, const struct object *hpa)
 {
-    for (struct mp_iter it = mp_items(doc_path(hpa->body, "spec.metrics")); mp_iter_next(&it);)
+    mp_each(it, doc_path(hpa->body, "spec.metrics"))
         if (str_ends(mp_str(mp_get(it.value, "type")), "Resource"))
             return !resources_service(c->reconciler.system);
     return false;

@@ -143,7 +143,7 @@ static int sum_values(const struct metric *m, const char *api, int64_t *sum, str
                          why->text);
     if (items.type != MP_ARRAY || !items.count)
         return error_set(err, E_NOTFOUND, "no metrics returned from %s metrics API", api);
-    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);) {
+    mp_each(it, items) {
         int64_t value;
         if (!metric_value(mp_get(it.value, "value"), &value) || ckd_add(sum, *sum, value))
             return error_set(err, E_INVALID,
@@ -227,7 +227,7 @@ static const struct source *source_of(struct mp metric)
 bool metrics_collect(struct scaler *s, const struct object *hpa, struct work_item *item)
 {
     struct metric_answer *answer = s->answers;
-    for (struct mp_iter it = mp_items(doc_path(hpa->body, "spec.metrics")); mp_iter_next(&it);) {
+    mp_each(it, doc_path(hpa->body, "spec.metrics")) {
         const struct source *source = source_of(it.value);
         struct usage_question question = {.answer = answer++};
         if (source->evaluate == resource_metric) {

@@ -65,7 +65,7 @@ static bool requests_add(struct usage_scope *q, const struct object *pod, const 
                          bool sidecars, int64_t *sum)
 {
     bool found = false;
-    for (struct mp_iter it = mp_items(doc_path(pod->body, list)); mp_iter_next(&it);) {
+    mp_each(it, doc_path(pod->body, list)) {
         struct str name = mp_str(mp_get(it.value, "name"));
         if (sidecars && !mp_is(mp_get(it.value, "restartPolicy"), "Always")) continue;
         if (q->container.n && !str_eq(name, q->container)) continue;
@@ -140,7 +140,7 @@ bool metric_value(struct mp quantity, int64_t *out)
 static bool item_used(const struct usage_scope *q, struct mp item, int64_t *sum)
 {
     unsigned found = 0;
-    for (struct mp_iter it = mp_items(mp_get(item, "containers")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(item, "containers")) {
         int64_t used;
         if (q->container.n && !str_eq(mp_str(mp_get(it.value, "name")), q->container)) continue;
         if (++found > 1000 ||

@@ -43,7 +43,7 @@ static struct mp definition_scale(const struct object *crd, struct str *version)
 {
     struct mp any = {0};
     struct mp versions = doc_path(crd->body, "spec.versions");
-    for (struct mp_iter it = mp_items(versions); mp_iter_next(&it);) {
+    mp_each(it, versions) {
         if (mp_path(it.value, "subresources.scale").type != MP_MAP) continue;
         if (any.type != MP_MAP || str_eq(mp_str(mp_get(it.value, "name")), *version))
             any = it.value;

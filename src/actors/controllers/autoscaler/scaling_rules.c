@@ -111,7 +111,7 @@ static int32_t step_limit(const struct scaling_history *h, struct mp rules, int3
     if (mp_is(select, "Disabled")) return current;
     bool highest = up != mp_is(select, "Min"), found = false;
     int32_t limit = current;
-    for (struct mp_iter it = mp_items(mp_get(rules, "policies")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(rules, "policies")) {
         int64_t period_s = mp_i64(mp_get(it.value, "periodSeconds"), 0);
         int32_t before = before_period(h, period_s, current, now_ms);
         int32_t proposed = policy_limit(it.value, before, up);

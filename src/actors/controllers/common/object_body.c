@@ -23,7 +23,7 @@ void body_generate_name(struct system *s, struct str prefix, char *out, size_t s
 struct mp body_controller(const struct doc *body)
 {
     struct mp owners = doc_path(body, "metadata.ownerReferences");
-    for (struct mp_iter it = mp_items(owners); mp_iter_next(&it);)
+    mp_each(it, owners)
         if (mp_bool(mp_get(it.value, "controller"), false)) return it.value;
     return (struct mp){0};
 }
@@ -36,8 +36,7 @@ bool body_controller_uid(const struct doc *body, struct uid *out)
 bool body_has_owner(const struct doc *body, const struct object *owner)
 {
     struct uid uid;
-    for (struct mp_iter it = mp_items(doc_path(body, "metadata.ownerReferences"));
-         mp_iter_next(&it);)
+    mp_each(it, doc_path(body, "metadata.ownerReferences"))
         if (owner_reference_uid(it.value, &uid) && uid_equal(&uid, &owner->id->uid)) return true;
     return false;
 }
@@ -46,7 +45,7 @@ static struct doc *body_with_owners(const struct doc *body, const struct object 
 {
     record_list_auto struct record_list list = {0};
     struct mp owners = doc_path(body, "metadata.ownerReferences");
-    for (struct mp_iter it = mp_items(owners); mp_iter_next(&it);) {
+    mp_each(it, owners) {
         struct uid uid;
         if (owner_reference_uid(it.value, &uid) && uid_equal(&uid, &owner->id->uid)) continue;
         record_list_add(&list, FIELD_VALUE(NULL, it.value));

@@ -54,7 +54,7 @@ static void index_labels(struct scanned_namespace *n, struct actor *a, const str
 {
     buf_auto struct buf key = BUF_INIT;
     n->indexed += (size_t)sign;
-    for (struct mp_iter it = mp_items(object_labels(pod)); mp_iter_next(&it);)
+    mp_each(it, object_labels(pod))
         actor_index_update(&n->labels, label_key(&key, it.key, mp_str(it.value)), a, sign);
 }
 

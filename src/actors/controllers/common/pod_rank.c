@@ -46,7 +46,7 @@ static int phase_rank(struct str phase)
 static int64_t most_restarts(const struct object *pod, const char *list, struct mp sidecars)
 {
     int64_t most = 0;
-    for (struct mp_iter it = mp_items(status_path(pod->status, list)); mp_iter_next(&it);) {
+    mp_each(it, status_path(pod->status, list)) {
         int64_t n = mp_i64(mp_get(it.value, "restartCount"), 0);
         bool counts = sidecars.type == MP_END;
         for (struct mp_iter c = mp_items(sidecars); !counts && mp_iter_next(&c);)

@@ -16,7 +16,7 @@ static bool node_serves(const struct object *node)
 static struct str node_address(const struct object *node)
 {
     struct str internal = {0};
-    for (struct mp_iter it = mp_items(status_path(node->status, "addresses")); mp_iter_next(&it);) {
+    mp_each(it, status_path(node->status, "addresses")) {
         struct str address = mp_str(mp_get(it.value, "address"));
         if (mp_is(mp_get(it.value, "type"), "ExternalIP")) return address;
         if (mp_is(mp_get(it.value, "type"), "InternalIP") && !internal.n) internal = address;

@@ -51,7 +51,7 @@ void recorder_free(struct recorder *r)
 
 static struct str storage_version(struct mp definition)
 {
-    for (struct mp_iter it = mp_items(mp_get(definition, "versions")); mp_iter_next(&it);)
+    mp_each(it, mp_get(definition, "versions"))
         if (mp_bool(mp_get(it.value, "storage"), false)) return mp_str(mp_get(it.value, "name"));
     return STR("");
 }

@@ -47,7 +47,7 @@ static void list_active(struct record_list *active, const struct object *cronjob
     const struct cronjob_index *index = dependents_state(jobs, cronjob);
     struct ident_set listed = {0};
     ident_set_each(e, &index->groups[JOBS_ACTIVE]) ident_set_update(&listed, e->id, 1);
-    for (struct mp_iter it = mp_items(status_path(cronjob->status, "active")); mp_iter_next(&it);) {
+    mp_each(it, status_path(cronjob->status, "active")) {
         const struct object *job = check_listed(cronjob, it.value, jobs, recorder);
         if (job) ident_set_update(&listed, job->id, 1);
     }

@@ -35,7 +35,7 @@ static void put_tolerations(struct buf *out, struct mp spec)
 {
     bool host_network = mp_bool(mp_get(spec, "hostNetwork"), false);
     record_list_auto struct record_list list = {0};
-    for (struct mp_iter it = mp_items(mp_get(spec, "tolerations")); mp_iter_next(&it);)
+    mp_each(it, mp_get(spec, "tolerations"))
         if (!is_automatic(it.value)) record_list_add(&list, FIELD_VALUE(NULL, it.value));
     for (unsigned i = 0; i < AUTOMATIC; i++) {
         if (automatic[i].host_network && !host_network) continue;

@@ -52,8 +52,7 @@ void claim_release(struct work_item *item, struct world *w, const struct object 
 {
     record_list_auto struct record_list kept = {0};
     bool has_stale = false;
-    for (struct mp_iter it = mp_items(status_path(claim->status, "reservedFor"));
-         mp_iter_next(&it);) {
+    mp_each(it, status_path(claim->status, "reservedFor")) {
         if (claim_consumer_is_pod(it.value) && !claim_live_pod(w, claim->id->ns, it.value))
             has_stale = true;
         else

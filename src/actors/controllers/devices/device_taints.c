@@ -47,7 +47,7 @@ static struct mp allocation_results(const struct object *claim)
 int64_t taint_tolerated_s(struct mp taint, struct mp tolerations)
 {
     int64_t shortest_s = -1;
-    for (struct mp_iter it = mp_items(tolerations); mp_iter_next(&it);) {
+    mp_each(it, tolerations) {
         if (!toleration_matches(it.value, taint)) continue;
         int64_t seconds = mp_i64(mp_get(it.value, "tolerationSeconds"), NEVER_S);
         if (seconds > NEVER_S / 2) return NEVER_S;
@@ -74,7 +74,7 @@ static int64_t device_left_s(struct system *s, const struct object *slice, struc
                              struct mp tolerations)
 {
     int64_t first_s = NEVER_S;
-    for (struct mp_iter it = mp_items(mp_get(device, "taints")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(device, "taints")) {
         int64_t left_s = taint_left_s(s, slice, it.value, tolerations);
         if (left_s < first_s) first_s = left_s;
     }
@@ -84,7 +84,7 @@ static int64_t device_left_s(struct system *s, const struct object *slice, struc
 static int64_t result_left_s(struct system *s, const struct object *slice, struct mp result)
 {
     struct str name = mp_str(mp_get(result, "device"));
-    for (struct mp_iter it = mp_items(doc_path(slice->body, "spec.devices")); mp_iter_next(&it);)
+    mp_each(it, doc_path(slice->body, "spec.devices"))
         if (str_eq(mp_str(mp_get(it.value, "name")), name))
             return device_left_s(s, slice, it.value, mp_get(result, "tolerations"));
     return NEVER_S;
@@ -113,7 +113,7 @@ static const struct object *evicting_rule(struct device_taints *t, struct work_i
                                           const struct object *claim, struct map *names)
 {
     const struct object *evicting = NULL;
-    for (struct mp_iter it = mp_items(allocation_results(claim)); mp_iter_next(&it);) {
+    mp_each(it, allocation_results(claim)) {
         const struct device_id id = device_id_of_result(it.value);
         for (const struct taint_rule *r = NULL; (r = taint_rules_next(&t->rules, &id, r));) {
             struct object *rule =
@@ -138,7 +138,7 @@ static const struct object *evicting_rule(struct device_taints *t, struct work_i
 static const struct object *evicting_slice(struct device_taints *t, struct work_item *item,
                                            const struct object *claim)
 {
-    for (struct mp_iter it = mp_items(allocation_results(claim)); mp_iter_next(&it);) {
+    mp_each(it, allocation_results(claim)) {
         const struct sorted_entry *e =
             sorted_index_first(&t->tainted, key_of_result(t, it.value), NULL);
         for (; e; e = sorted_index_next(e)) {
@@ -170,8 +170,7 @@ static void device_taints_reconcile(struct reconciler *r, struct work_item *item
     const struct object *source = evicting_rule(t, item, claim, NULL);
     if (!source) source = evicting_slice(t, item, claim);
     if (!source) return;
-    for (struct mp_iter it = mp_items(status_path(claim->status, "reservedFor"));
-         mp_iter_next(&it);) {
+    mp_each(it, status_path(claim->status, "reservedFor")) {
         const struct object *pod = evictable_pod(r->world, claim, it.value);
         if (!pod) continue;
         recorder_event(t->recorder, pod, "Normal", "DeviceTaintManagerEviction",
@@ -223,7 +222,7 @@ static void index_slice(struct device_taints *t, const struct object *slice, int
     struct reconciler *r = &t->reconciler;
     if (!slice) return;
     sorted_index_update(&t->pools, r->world, key_in_slice(t, slice, (struct mp){0}), slice, sign);
-    for (struct mp_iter it = mp_items(doc_path(slice->body, "spec.devices")); mp_iter_next(&it);) {
+    mp_each(it, doc_path(slice->body, "spec.devices")) {
         if (device_left_s(t->reconciler.system, slice, it.value, (struct mp){0}) == NEVER_S)
             continue;
         struct str key = key_in_slice(t, slice, it.value);
@@ -234,7 +233,7 @@ static void index_slice(struct device_taints *t, const struct object *slice, int
 
 static void index_holder(struct device_taints *t, const struct object *claim, int sign)
 {
-    for (struct mp_iter it = mp_items(allocation_results(claim)); mp_iter_next(&it);)
+    mp_each(it, allocation_results(claim))
         sorted_index_update(&t->holders, t->reconciler.world, key_of_result(t, it.value), claim,
                             sign);
 }

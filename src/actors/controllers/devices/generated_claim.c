@@ -27,8 +27,7 @@ bool generated_claim_is_for(const struct object *claim, const struct object *pod
 struct doc *pod_status_with_claim(struct doc *status, struct str entry, const char *name)
 {
     record_list_auto struct record_list list = {0};
-    for (struct mp_iter it = mp_items(doc_path(status, "resourceClaimStatuses"));
-         mp_iter_next(&it);)
+    mp_each(it, doc_path(status, "resourceClaimStatuses"))
         if (!str_eq(mp_str(mp_get(it.value, "name")), entry))
             record_list_add(&list, FIELD_VALUE(NULL, it.value));
     record_list_add(&list,

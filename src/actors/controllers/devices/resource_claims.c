@@ -210,7 +210,7 @@ static void queue_former_users(struct reconciler *r, const struct change *change
     if (str_is(change->txn->user, r->queue.user) ||
         (is && status_path(is->status, "reservedFor").count >= consumers.count))
         return;
-    for (struct mp_iter it = mp_items(consumers); mp_iter_next(&it);)
+    mp_each(it, consumers)
         queue_pod_with_claims(&r->queue, claim_live_pod(r->world, ns, it.value), change->revision);
 }
 

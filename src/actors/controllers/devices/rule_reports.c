@@ -90,8 +90,7 @@ static void count_claim(struct rule_count *c, struct world *w, const struct obje
                         struct mp selector, struct mp taint)
 {
     bool evicts = false;
-    for (struct mp_iter it = mp_items(status_path(claim->status, "allocation.devices.results"));
-         mp_iter_next(&it);) {
+    mp_each(it, status_path(claim->status, "allocation.devices.results")) {
         const struct device_id id = device_id_of_result(it.value);
         if (!taint_selector_matches(selector, &id)) continue;
         c->allocated++;
@@ -114,7 +113,7 @@ static void count_slice(struct rule_count *c, struct device_taints *t, const str
     struct mp spec = doc_path(slice->body, "spec");
     struct device_id id = {{mp_str(mp_get(spec, "driver")), mp_str(mp_path(spec, "pool.name"))}};
     uint64_t matching = 0;
-    for (struct mp_iter it = mp_items(mp_get(spec, "devices")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(spec, "devices")) {
         id.parts[2] = mp_str(mp_get(it.value, "name"));
         matching += taint_selector_matches(selector, &id);
     }
@@ -194,7 +193,7 @@ static void report_write(const struct rule_report *report, struct work_item *ite
         mp_i64(mp_get(old, "observedGeneration"), 0) == object_generation(rule))
         return;
     record_list_auto struct record_list conditions = {0};
-    for (struct mp_iter it = mp_items(status_path(rule->status, "conditions")); mp_iter_next(&it);)
+    mp_each(it, status_path(rule->status, "conditions"))
         if (!mp_is(mp_get(it.value, "type"), EVICTION_CONDITION))
             record_list_add(&conditions, FIELD_VALUE(NULL, it.value));
     record_list_add(

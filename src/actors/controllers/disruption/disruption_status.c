@@ -50,7 +50,7 @@ static void list_granted(struct budget *b, struct work_item *item, struct record
 {
     struct disruption *c = b->controller;
     struct mp granted = status_path(b->object->status, "disruptedPods");
-    for (struct mp_iter it = mp_items(granted); mp_iter_next(&it);) {
+    mp_each(it, granted) {
         int64_t at_us = 0;
         const struct object *pod = world_get(c->reconciler.world, kind_pod, b->ns, it.key);
         if (!pod || pod->deleted_s || !map_get(&b->pods, &pod->id->uid, sizeof pod->id->uid))

@@ -149,7 +149,7 @@ struct subset {
 static void subset_finish(struct subset *s, struct record_list *out)
 {
     record_list_auto struct record_list ports = {0};
-    for (struct mp_iter it = mp_items(mp_whole(s->ports.p, s->ports.n)); mp_iter_next(&it);)
+    mp_each(it, mp_whole(s->ports.p, s->ports.n))
         record_list_add(&ports,
                         RECORD(FIELD_COPY("appProtocol", it.value),
                                OMIT_EMPTY(FIELD_TEXT("name", mp_get(it.value, "name"))),

@@ -72,7 +72,7 @@ static void add_addresses(struct mirror_slices *m, struct mirrored_subset *s, st
 static bool subset_can_take(const struct mirrored_subset *s, struct mp ports)
 {
     if (!s->ports.count || !ports.count) return false;
-    for (struct mp_iter it = mp_items(ports); mp_iter_next(&it);) {
+    mp_each(it, ports) {
         struct str name = mp_str(mp_get(it.value, "name"));
         if (!name.n || map_get(&s->port_names, name.p, name.n)) return false;
     }
@@ -98,7 +98,7 @@ static void subset_gather(struct mirror_slices *m, struct mp subset)
         buf_append(&s->key, key.data, key.len);
         map_put(&m->by_addresses, s->key.data, s->key.len, s);
     }
-    for (struct mp_iter it = mp_items(ports); mp_iter_next(&it);) {
+    mp_each(it, ports) {
         struct str name = mp_str(mp_get(it.value, "name"));
         if (name.n) map_put(&s->port_names, name.p, name.n, s);
         record_list_add(&s->ports, FIELD_VALUE(NULL, it.value));

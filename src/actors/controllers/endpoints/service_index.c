@@ -390,7 +390,7 @@ static struct service *service_of_slice(struct endpoints_controller *c, const st
         return NULL;
     struct service_key key = {.ns = slice->id->ns};
     struct mp owners = doc_path(slice->body, "metadata.ownerReferences");
-    for (struct mp_iter it = mp_items(owners); mp_iter_next(&it);)
+    mp_each(it, owners)
         if (mp_is(mp_get(it.value, "kind"), "Service") && owner_reference_uid(it.value, &key.uid))
             return service_get(c, key);
     return NULL;

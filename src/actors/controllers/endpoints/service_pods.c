@@ -24,7 +24,7 @@ bool service_is_external(const struct object *service)
 
 static int64_t port_named(struct mp container, struct str name, struct str protocol)
 {
-    for (struct mp_iter p = mp_items(mp_get(container, "ports")); mp_iter_next(&p);) {
+    mp_each(p, mp_get(container, "ports")) {
         struct str proto = mp_str(mp_get(p.value, "protocol"));
         if (!proto.n) proto = STR("TCP");
         if (str_eq(mp_str(mp_get(p.value, "name")), name) && str_eq(proto, protocol))
@@ -58,7 +58,7 @@ static void put_ports(struct buf *b, const struct object *service, const struct 
 {
     record_list_auto struct record_list list = {0};
     struct mp ports = doc_path(service->body, "spec.ports");
-    for (struct mp_iter it = mp_items(ports); mp_iter_next(&it);) {
+    mp_each(it, ports) {
         struct str name = mp_str(mp_get(it.value, "name")),
                    protocol = mp_str(mp_get(it.value, "protocol"));
         if (!protocol.n) protocol = STR("TCP");
@@ -87,7 +87,7 @@ static struct str pod_address(const struct object *pod, uint8_t family, bool oth
     struct ip ip;
     struct str first = mp_str(status_path(pod->status, "podIP"));
     if (family == ANY_FAMILY || (ip_parse(first, &ip) && ip.size == family)) return first;
-    for (struct mp_iter it = mp_items(status_path(pod->status, "podIPs")); mp_iter_next(&it);) {
+    mp_each(it, status_path(pod->status, "podIPs")) {
         struct str other = mp_str(status_value(pod->status, mp_get(it.value, "ip")));
         if (ip_parse(other, &ip) && ip.size == family) return other;
     }

@@ -21,7 +21,7 @@ enum slice_type slice_type_of(struct str address)
 void slice_put_ports(struct buf *out, struct mp ports)
 {
     record_list_auto struct record_list list = {0};
-    for (struct mp_iter it = mp_items(ports); mp_iter_next(&it);)
+    mp_each(it, ports)
         record_list_add(&list,
                         RECORD(FIELD_TEXT("name", mp_get(it.value, "name")),
                                FIELD_COPY("appProtocol", it.value), FIELD_COPY("port", it.value),
@@ -187,7 +187,7 @@ void slice_set_reread(struct slice_set *set)
 static void endpoint_key(struct buf *key, const struct slice_group *g, struct mp endpoint)
 {
     struct mp address = {0}, hostname = {0}, target = {0};
-    for (struct mp_iter it = mp_items(endpoint); mp_iter_next(&it);) {
+    mp_each(it, endpoint) {
         if (str_is(it.key, "addresses")) address = mp_at(it.value, 0);
         if (str_is(it.key, "hostname")) hostname = it.value;
         if (str_is(it.key, "targetRef")) target = it.value;
@@ -264,7 +264,7 @@ static unsigned plan_read(struct slice_set *set, struct slice *s)
     slice_put_ports(&ports, doc_path(body, "ports"));
     slice_join(set, s,
                group_get(set, mp_is(type, "IPv4") ? SLICE_IPV4 : SLICE_IPV6, buf_str(&ports)));
-    for (struct mp_iter it = mp_items(endpoints); mp_iter_next(&it);) {
+    mp_each(it, endpoints) {
         endpoint_key(&key, s->group, it.value);
         struct slice_endpoint *e = map_get(&set->endpoints, key.data, key.len);
         if (e && !e->slice && s->count < set->endpoints_max) slice_take(set, s, e);

@@ -79,7 +79,7 @@ static struct owner_summary summarize_owners(const struct collector *c,
 {
     struct owner_summary sum = {0};
     struct mp list = doc_path(dependent->body, "metadata.ownerReferences");
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+    mp_each(it, list) {
         struct uid uid;
         struct object *owner = NULL;
         if (owner_reference_uid(it.value, &uid)) owner = owners_object(c, &uid, dependent->id->ns);

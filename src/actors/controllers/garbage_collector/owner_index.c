@@ -120,7 +120,7 @@ static bool mark_unchecked(const struct collector *c, struct owner *o, const str
 
 void owners_recheck(struct collector *c, const struct object *dependent)
 {
-    for (struct mp_iter it = mp_items(owners_of(dependent)); mp_iter_next(&it);) {
+    mp_each(it, owners_of(dependent)) {
         struct owner *o = owner_of(c, it.value);
         if (o && ident_set_has(&o->dependents, dependent->id) &&
             mark_unchecked(c, o, dependent->id))
@@ -130,7 +130,7 @@ void owners_recheck(struct collector *c, const struct object *dependent)
 
 static void unlink_dependent(struct collector *c, const struct object *before, uint64_t revision)
 {
-    for (struct mp_iter it = mp_items(owners_of(before)); mp_iter_next(&it);) {
+    mp_each(it, owners_of(before)) {
         struct owner *o = owner_of(c, it.value);
         if (!o) continue;
         count_reference(o, before, it.value, -1);
@@ -149,7 +149,7 @@ static bool is_undelivered(const struct collector *c, const struct owner *o)
 
 static void link_dependent(struct collector *c, const struct object *after, uint64_t revision)
 {
-    for (struct mp_iter it = mp_items(owners_of(after)); mp_iter_next(&it);) {
+    mp_each(it, owners_of(after)) {
         struct uid uid;
         bool is_uuid = owner_key(it.value, &uid);
         struct owner *o = owners_make(c, &uid);

@@ -7,7 +7,7 @@
 static bool blocks_an_owner(const struct object *o)
 {
     struct mp list = doc_path(o->body, "metadata.ownerReferences");
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
+    mp_each(it, list)
         if (mp_bool(mp_get(it.value, "blockOwnerDeletion"), false)) return true;
     return false;
 }
@@ -22,7 +22,7 @@ struct doc *ownership_cycle_broken(const struct object *o)
 {
     record_list_auto struct record_list list = {0};
     struct mp references = doc_path(o->body, "metadata.ownerReferences");
-    for (struct mp_iter it = mp_items(references); mp_iter_next(&it);)
+    mp_each(it, references)
         record_list_add(&list, FIELD_EDIT(NULL, it.value, FIELD_BOOL("blockOwnerDeletion", false)));
     return edit_field(o->body, FIELD_LIST("metadata.ownerReferences", &list));
 }

@@ -45,7 +45,7 @@ static void count_route(const struct gateway_controller *c, struct gateway_name 
     struct str ns = istr_str(route->id->ns);
     struct mp spec = doc_path(route->body, "spec");
     uint64_t attached = 0;
-    for (struct mp_iter it = mp_items(mp_get(spec, "parentRefs")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(spec, "parentRefs")) {
         struct gateway_fault why;
         if (parent_ref_names_gateway(it.value, ns, g.ns, g.name))
             attached |=
@@ -81,7 +81,7 @@ void attachments_update(struct gateway_controller *c, const struct object *route
 {
     buf_auto struct buf text = BUF_INIT;
     struct mp parents = doc_path(route->body, "spec.parentRefs");
-    for (struct mp_iter it = mp_items(parents); mp_iter_next(&it);) {
+    mp_each(it, parents) {
         struct gateway_name g = name_of_parent(route, it.value);
         struct str key = name_key(&text, g);
         /* A route may name the same Gateway several times, but it is counted only once. */
@@ -162,8 +162,7 @@ void attachments_namespace_changed(struct gateway_controller *c, istr ns)
             return;
         }
         struct mp parents = doc_path(a->object->body, "spec.parentRefs");
-        for (struct mp_iter it = mp_items(parents); mp_iter_next(&it);)
-            forget_counts(c, name_of_parent(a->object, it.value));
+        mp_each(it, parents) forget_counts(c, name_of_parent(a->object, it.value));
     }
 }
 

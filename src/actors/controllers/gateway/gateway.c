@@ -41,7 +41,7 @@ static void create_class(struct work_item *item)
 static bool has_our_parent(const struct object *route)
 {
     struct mp parents = status_path(route->status, "parents");
-    for (struct mp_iter it = mp_items(parents); mp_iter_next(&it);)
+    mp_each(it, parents)
         if (mp_is(mp_get(it.value, "controllerName"), GATEWAY_CONTROLLER)) return true;
     return false;
 }
@@ -99,7 +99,7 @@ static void add_parents(struct reconciler *r, const struct object *route, uint64
 {
     if (!route) return;
     struct mp parents = doc_path(route->body, "spec.parentRefs");
-    for (struct mp_iter it = mp_items(parents); mp_iter_next(&it);) {
+    mp_each(it, parents) {
         struct mp other = mp_get(it.value, "namespace");
         istr ns = other.type == MP_STR ? istr_find(other.s) : route->id->ns;
         struct str name = mp_str(mp_get(it.value, "name"));

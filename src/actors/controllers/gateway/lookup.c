@@ -33,7 +33,7 @@ static enum gateway_service find_service(const struct gateway_lookup *f, struct 
     istr space = istr_find(ns);
     const struct object *o = space ? world_get(world_of(f), kind_service, space, name) : NULL;
     if (!o || mp_is(doc_path(o->body, "spec.type"), "ExternalName")) return SERVICE_ABSENT;
-    for (struct mp_iter it = mp_items(doc_path(o->body, "spec.ports")); mp_iter_next(&it);) {
+    mp_each(it, doc_path(o->body, "spec.ports")) {
         struct mp protocol = mp_get(it.value, "protocol");
         bool tcp = protocol.type == MP_END || mp_is(protocol, "TCP");
         if (tcp && mp_i64(mp_get(it.value, "port"), 0) == port)

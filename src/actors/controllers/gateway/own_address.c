@@ -49,7 +49,7 @@ struct str *own_address_list(const struct gateway_controller *c, const struct ob
     struct mp all = service ? status_path(service->status, "loadBalancer.ingress") : (struct mp){0};
     struct str *texts = mem_alloc((all.count + 1) * sizeof *texts);
     *count = 0;
-    for (struct mp_iter it = mp_items(all); mp_iter_next(&it);) {
+    mp_each(it, all) {
         texts[*count] = mp_str(mp_get(it.value, "ip"));
         *count += texts[*count].n > 0;
     }
@@ -73,7 +73,7 @@ static void update_part(struct work_item *item, const struct object *old, struct
 
 static struct mp find_tcp_port(struct mp ports, int64_t number)
 {
-    for (struct mp_iter it = mp_items(ports); mp_iter_next(&it);)
+    mp_each(it, ports)
         if (mp_i64(mp_get(it.value, "port"), 0) == number &&
             mp_is(mp_get(it.value, "protocol"), "TCP"))
             return it.value;
@@ -112,7 +112,7 @@ static void list_ports(struct record_list *out, struct mp listeners, struct mp o
 static struct str requested_ip(struct mp addresses)
 {
     struct ip ip;
-    for (struct mp_iter it = mp_items(addresses); mp_iter_next(&it);)
+    mp_each(it, addresses)
         if (ip_parse(mp_str(mp_get(it.value, "value")), &ip))
             return mp_str(mp_get(it.value, "value"));
     return STR("");
@@ -121,9 +121,8 @@ static struct str requested_ip(struct mp addresses)
 /* Other controllers and users may label and annotate the Service too, so their keys stay. */
 static void merge_pairs(struct record_list *out, struct mp old, struct mp wanted)
 {
-    for (struct mp_iter it = mp_items(wanted); mp_iter_next(&it);)
-        record_list_add_pair(out, it.key, FIELD_VALUE(NULL, it.value));
-    for (struct mp_iter it = mp_items(old); mp_iter_next(&it);)
+    mp_each(it, wanted) record_list_add_pair(out, it.key, FIELD_VALUE(NULL, it.value));
+    mp_each(it, old)
         if (mp_get_str(wanted, it.key).type == MP_END)
             record_list_add_pair(out, it.key, FIELD_VALUE(NULL, it.value));
 }
@@ -173,7 +172,7 @@ static void write_service(struct work_item *item, const struct object *gateway,
 
 static void add_endpoint(struct record_list *out, const struct object *node, uint8_t ip_size)
 {
-    for (struct mp_iter it = mp_items(status_path(node->status, "addresses")); mp_iter_next(&it);) {
+    mp_each(it, status_path(node->status, "addresses")) {
         struct str address = mp_str(mp_get(it.value, "address"));
         struct ip ip;
         if (!mp_is(mp_get(it.value, "type"), "InternalIP") || !ip_parse(address, &ip) ||
@@ -205,7 +204,7 @@ static struct doc *slice_body(const struct gateway_controller *c, const struct o
     struct ip ip;
     bool six = ip_parse(mp_str(doc_path(service->body, "spec.clusterIP")), &ip) && ip.size == 16;
     list_endpoints(&endpoints, &c->proxies.nodes, six ? 16 : 4);
-    for (struct mp_iter it = mp_items(doc_path(service->body, "spec.ports")); mp_iter_next(&it);)
+    mp_each(it, doc_path(service->body, "spec.ports"))
         record_list_add(&ports,
                         RECORD(FIELD_COPY("name", it.value), FIELD_COPY("protocol", it.value),
                                OMIT_EMPTY(FIELD_VALUE("port", mp_get(it.value, "nodePort")))));

@@ -43,8 +43,8 @@ static void each_match(struct gateway_controller *c, const struct object *route,
     for (bool any = !hostnames.count; any || mp_iter_next(&host); any = false) {
         struct str name = any ? STR("") : mp_str(host.value);
         struct mp rules = doc_path(route->body, "spec.rules");
-        for (struct mp_iter r = mp_items(rules); mp_iter_next(&r);)
-            for (struct mp_iter m = mp_items(mp_get(r.value, "matches")); mp_iter_next(&m);) {
+        mp_each(r, rules)
+            mp_each(m, mp_get(r.value, "matches")) {
                 if (!has_conditions(m.value)) continue;
                 put_key(&key, name, mp_get(m.value, "path"));
                 if (visit(c, buf_str(&key), arg)) return;

@@ -42,7 +42,7 @@ static bool claim_ports(struct gateway_controller *c, const struct object *gatew
     struct mp spec = doc_path(gateway->body, "spec");
     if (!gateway_is_ours(c, gateway)) return false;
     bool refused = gateway_check(spec).reason, contested = false;
-    for (struct mp_iter it = mp_items(mp_get(spec, "listeners")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(spec, "listeners")) {
         int64_t port = mp_i64(mp_get(it.value, "port"), 0);
         unsigned kind = refused ? PORT_UNUSED : gateway_listener_protocol(it.value);
         contested |= count_claim_kinds(c, port) > 1;

@@ -21,22 +21,21 @@ static void update_one(struct gateway_controller *c, const struct object *o,
 static void update_mirrors(struct gateway_controller *c, const struct object *route,
                            struct mp filters, int sign)
 {
-    for (struct mp_iter it = mp_items(filters); mp_iter_next(&it);)
+    mp_each(it, filters)
         update_one(c, route, kind_service, mp_path(it.value, "requestMirror.backendRef"), sign);
 }
 
 void references_update(struct gateway_controller *c, const struct object *o, int sign)
 {
-    for (struct mp_iter r = mp_items(doc_path(o->body, "spec.rules")); mp_iter_next(&r);) {
+    mp_each(r, doc_path(o->body, "spec.rules")) {
         update_mirrors(c, o, mp_get(r.value, "filters"), sign);
-        for (struct mp_iter b = mp_items(mp_get(r.value, "backendRefs")); mp_iter_next(&b);) {
+        mp_each(b, mp_get(r.value, "backendRefs")) {
             update_one(c, o, kind_service, b.value, sign);
             update_mirrors(c, o, mp_get(b.value, "filters"), sign);
         }
     }
-    for (struct mp_iter l = mp_items(doc_path(o->body, "spec.listeners")); mp_iter_next(&l);)
-        for (struct mp_iter it = mp_items(mp_path(l.value, "tls.certificateRefs"));
-             mp_iter_next(&it);)
+    mp_each(l, doc_path(o->body, "spec.listeners"))
+        mp_each(it, mp_path(l.value, "tls.certificateRefs"))
             update_one(c, o, kind_secret, it.value, sign);
 }
 

@@ -76,7 +76,7 @@ static bool is_among(struct str text, const struct str *texts, uint32_t count)
 static struct gateway_fault check_addresses(struct mp wanted, const struct str *texts,
                                             uint32_t count, bool own, bool *unsupported)
 {
-    for (struct mp_iter it = mp_items(wanted); mp_iter_next(&it);) {
+    mp_each(it, wanted) {
         struct mp type = mp_get(it.value, "type");
         struct str value = mp_str(mp_get(it.value, "value"));
         *unsupported = type.type == MP_STR && !mp_is(type, "IPAddress");
@@ -97,8 +97,7 @@ static void list_addresses(struct record_list *out, struct mp wanted, const stru
                            uint32_t count)
 {
     uint32_t named = 0;
-    for (struct mp_iter it = mp_items(wanted); mp_iter_next(&it);)
-        named += mp_str(mp_get(it.value, "value")).n > 0;
+    mp_each(it, wanted) named += mp_str(mp_get(it.value, "value")).n > 0;
     for (uint32_t i = 0; i < count && out->count < 16; i++) {
         bool asked = !named;
         for (struct mp_iter it = mp_items(wanted); !asked && mp_iter_next(&it);)

@@ -31,7 +31,7 @@ static struct gateway_fault check_parent(const struct gateway_controller *c,
 static struct mp old_conditions(const struct object *route, struct mp parent_ref)
 {
     struct mp parents = status_path(route->status, "parents");
-    for (struct mp_iter it = mp_items(parents); mp_iter_next(&it);)
+    mp_each(it, parents)
         if (mp_is(mp_get(it.value, "controllerName"), GATEWAY_CONTROLLER) &&
             mp_same(mp_get(it.value, "parentRef"), parent_ref))
             return mp_get(it.value, "conditions");
@@ -47,10 +47,10 @@ void gateway_route_status(struct gateway_controller *c, const struct object *rou
     struct gateway_fault refs = route_check_refs(&c->lookup, istr_str(route->id->ns), spec);
     record_list_auto struct record_list parents = {0};
     /* The entries that other controllers have written for their Gateways are preserved. */
-    for (struct mp_iter it = mp_items(status_path(route->status, "parents")); mp_iter_next(&it);)
+    mp_each(it, status_path(route->status, "parents"))
         if (!mp_is(mp_get(it.value, "controllerName"), GATEWAY_CONTROLLER))
             record_list_add(&parents, FIELD_VALUE(NULL, it.value));
-    for (struct mp_iter it = mp_items(mp_get(spec, "parentRefs")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(spec, "parentRefs")) {
         const struct object *gateway = gateway_of(c, route, it.value);
         if (!gateway) continue;
         struct gateway_fault parent = check_parent(c, gateway, route, it.value);

@@ -37,7 +37,7 @@ static void put_addresses(const struct ingress_controller *c, bool ours, struct 
 static bool has_our_addresses(const struct object *ingress)
 {
     struct mp managers = doc_path(ingress->body, "metadata.managedFields");
-    for (struct mp_iter it = mp_items(managers); mp_iter_next(&it);)
+    mp_each(it, managers)
         if (mp_is(mp_get(it.value, "manager"), MANAGER)) return true;
     return false;
 }

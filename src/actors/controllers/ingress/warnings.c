@@ -22,9 +22,8 @@ static void each_backend(const struct object *ingress, backend_visit *visit, voi
 {
     struct mp spec = doc_path(ingress->body, "spec"), other = mp_get(spec, "defaultBackend");
     if (other.type == MP_MAP) visit(other, arg);
-    for (struct mp_iter r = mp_items(mp_get(spec, "rules")); mp_iter_next(&r);)
-        for (struct mp_iter p = mp_items(mp_path(r.value, "http.paths")); mp_iter_next(&p);)
-            visit(mp_get(p.value, "backend"), arg);
+    mp_each(r, mp_get(spec, "rules"))
+        mp_each(p, mp_path(r.value, "http.paths")) visit(mp_get(p.value, "backend"), arg);
 }
 
 /* Returns whether the path looks like a regular expression, which only other controllers support. The proxies do
@@ -42,8 +41,8 @@ static bool is_pattern(struct mp path)
 static void warn_paths(struct recorder *r, const struct object *ingress)
 {
     buf_auto struct buf list = BUF_INIT;
-    for (struct mp_iter it = mp_items(doc_path(ingress->body, "spec.rules")); mp_iter_next(&it);)
-        for (struct mp_iter p = mp_items(mp_path(it.value, "http.paths")); mp_iter_next(&p);) {
+    mp_each(it, doc_path(ingress->body, "spec.rules"))
+        mp_each(p, mp_path(it.value, "http.paths")) {
             struct str path = mp_str(mp_get(p.value, "path"));
             if (is_pattern(p.value))
                 buf_printf(&list, "%s%.*s", list.len ? ", " : "", STR_ARGS(path));
@@ -92,7 +91,7 @@ static bool has_port(const struct object *service, struct mp wanted)
 {
     struct str name = mp_str(mp_get(wanted, "name"));
     int64_t number = mp_i64(mp_get(wanted, "number"), 0);
-    for (struct mp_iter it = mp_items(doc_path(service->body, "spec.ports")); mp_iter_next(&it);)
+    mp_each(it, doc_path(service->body, "spec.ports"))
         if (name.n ? str_eq(name, mp_str(mp_get(it.value, "name")))
                    : mp_i64(mp_get(it.value, "port"), 0) == number)
             return true;
@@ -138,7 +137,7 @@ static const char *secret_problem(const struct missing *m, struct str name)
 static void put_certificates(struct missing *m)
 {
     struct mp tls = doc_path(m->ingress->body, "spec.tls");
-    for (struct mp_iter it = mp_items(tls); mp_iter_next(&it);) {
+    mp_each(it, tls) {
         struct str name = mp_str(mp_get(it.value, "secretName"));
         const char *problem = secret_problem(m, name);
         if (!problem) continue;

@@ -20,11 +20,10 @@ static struct doc *with_index_variable(struct doc *body, const char *path)
     record_list_auto struct record_list list = {0};
     struct mp containers = doc_path(body, path);
     if (containers.type != MP_ARRAY) return body;
-    for (struct mp_iter it = mp_items(containers); mp_iter_next(&it);) {
+    mp_each(it, containers) {
         struct mp env = mp_get(it.value, "env");
         bool set = false;
-        for (struct mp_iter v = mp_items(env); mp_iter_next(&v);)
-            set |= mp_is(mp_get(v.value, "name"), name);
+        mp_each(v, env) set |= mp_is(mp_get(v.value, "name"), name);
         record_list_add(
             &list, FIELD_EDIT(NULL, it.value,
                               FIELD_IF(!set, FIELD_ARRAY("env", FIELD_ITEMS_OF(env), variable))));

@@ -56,8 +56,7 @@ static int32_t completion_index(const struct job_view *v, const struct object *p
 static int64_t sum_restarts(const struct object *pod, const char *list)
 {
     int64_t sum = 0;
-    for (struct mp_iter it = mp_items(status_path(pod->status, list)); mp_iter_next(&it);)
-        sum += mp_i64(mp_get(it.value, "restartCount"), 0);
+    mp_each(it, status_path(pod->status, list)) sum += mp_i64(mp_get(it.value, "restartCount"), 0);
     return sum;
 }
 

@@ -5,7 +5,7 @@
 
 static bool is_listed(struct mp values, int64_t code)
 {
-    for (struct mp_iter it = mp_items(values); mp_iter_next(&it);)
+    mp_each(it, values)
         if (mp_i64(it.value, -1) == code) return true;
     return false;
 }
@@ -17,7 +17,7 @@ static struct mp container_for(struct mp rule, const struct object *pod)
     struct mp name = mp_get(rule, "containerName"), values = mp_get(rule, "values");
     bool wanted = mp_is(mp_get(rule, "operator"), "In");
     for (unsigned i = 0; i < 2; i++)
-        for (struct mp_iter it = mp_items(status_path(pod->status, lists[i])); mp_iter_next(&it);) {
+        mp_each(it, status_path(pod->status, lists[i])) {
             int64_t code = mp_i64(mp_path(it.value, "state.terminated.exitCode"), 0);
             if (!code || (name.type == MP_STR && !mp_same(name, mp_get(it.value, "name"))))
                 continue;
@@ -29,8 +29,8 @@ static struct mp container_for(struct mp rule, const struct object *pod)
 static struct mp condition_for(struct mp patterns, const struct object *pod)
 {
     struct mp conditions = status_path(pod->status, "conditions");
-    for (struct mp_iter it = mp_items(conditions); mp_iter_next(&it);)
-        for (struct mp_iter of = mp_items(patterns); mp_iter_next(&of);) {
+    mp_each(it, conditions)
+        mp_each(of, patterns) {
             struct str wanted = mp_str(mp_get(of.value, "status"));
             if (mp_same(mp_get(it.value, "type"), mp_get(of.value, "type")) &&
                 str_eq(mp_str(mp_get(it.value, "status")), wanted.n ? wanted : STR("True")))

@@ -39,7 +39,7 @@ void job_view_add_remaining(struct job_view *v)
 static int64_t add_listed(struct job_view *v, struct world *w, struct mp list, bool as_failed)
 {
     int64_t gone = 0;
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+    mp_each(it, list) {
         struct uid uid;
         const struct actor *a = uid_parse(mp_str(it.value), &uid) ? world_by_uid(w, &uid) : NULL;
         struct job_pod *p =

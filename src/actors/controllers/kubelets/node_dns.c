@@ -74,7 +74,7 @@ static bool has_other_servers(struct world *w, istr ns, const struct dns_family 
         if (!is_slice_of_dns(slice) || is_own_slice(slice) ||
             !mp_is(doc_path(slice->body, "addressType"), family->address_type))
             continue;
-        for (struct mp_iter it = mp_items(doc_path(slice->body, "endpoints")); mp_iter_next(&it);)
+        mp_each(it, doc_path(slice->body, "endpoints"))
             if (mp_bool(mp_path(it.value, "conditions.ready"), true)) return true;
     }
     return false;
@@ -82,7 +82,7 @@ static bool has_other_servers(struct world *w, istr ns, const struct dns_family 
 
 static void add_server(struct record_list *endpoints, const struct object *node, uint8_t ip_size)
 {
-    for (struct mp_iter it = mp_items(doc_path(node->body, "spec.podCIDRs")); mp_iter_next(&it);) {
+    mp_each(it, doc_path(node->body, "spec.podCIDRs")) {
         struct ip_range range;
         char text[IP_TEXT];
         if (!ip_range_parse(mp_str(it.value), &range) || range.first.size != ip_size) continue;
@@ -105,7 +105,7 @@ static struct doc *wanted_slice(struct reconciler *r, istr ns, const struct dns_
              sorted_index_first(&dns_of(r)->servers, str_of(family->address_type), NULL);
          e && endpoints.count < SERVERS_MAX; e = sorted_index_next(e))
         add_server(&endpoints, e->actor->object, family->ip_size);
-    for (struct mp_iter it = mp_items(doc_path(service->body, "spec.ports")); mp_iter_next(&it);)
+    mp_each(it, doc_path(service->body, "spec.ports"))
         if (mp_i64(mp_get(it.value, "port"), 0) == DNS_PORT)
             record_list_add(&ports,
                             RECORD(FIELD_TEXT("name", mp_str(mp_get(it.value, "name"))),
@@ -157,7 +157,7 @@ static void dns_add(struct reconciler *r, uint64_t cause)
 static bool index_server(struct reconciler *r, const struct object *node, int sign)
 {
     if (!is_dns_server(node)) return false;
-    for (struct mp_iter it = mp_items(doc_path(node->body, "spec.podCIDRs")); mp_iter_next(&it);) {
+    mp_each(it, doc_path(node->body, "spec.podCIDRs")) {
         struct ip_range range;
         if (!ip_range_parse(mp_str(it.value), &range)) continue;
         const struct dns_family *family =

@@ -64,7 +64,7 @@ static struct doc *derived_body(const struct import_work *w, struct wanted_famil
     record_list_auto struct record_list ports = {0}, ips = {0};
     struct mp oldest = w->merged.oldest.spec, old = doc_root(w->derived ? w->derived->body : NULL);
     struct mp metadata = mp_get(old, "metadata");
-    for (struct mp_iter it = mp_items(mp_read_buf(&w->merged.ports)); mp_iter_next(&it);)
+    mp_each(it, mp_read_buf(&w->merged.ports))
         record_list_add(&ports, RECORD(FIELD_ITEMS_OF(it.value),
                                        FIELD_VALUE("targetPort", mp_get(it.value, "port"))));
     if (is_headless) record_list_add(&ips, FIELD_TEXT(NULL, "None"));

@@ -162,7 +162,7 @@ const struct peer_slices *peer_slices_of(struct peer_cluster *p, const struct ex
     if (s) return s;
     struct mp list = mp_get(e->whole, "slices");
     s = p->slices[e - p->exports] = mem_zalloc(sizeof *s + list.count * sizeof *s->at);
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+    mp_each(it, list) {
         struct mp body = mp_get(it.value, "body");
         s->at[s->count++] = (struct peer_slice){.name = mp_str(mp_get(it.value, "name")),
                                                 .body = body,

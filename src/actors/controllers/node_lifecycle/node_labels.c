@@ -13,7 +13,7 @@ static const struct {
 static struct doc *body_with_label(const struct doc *body, const char *key, struct mp value)
 {
     record_list_auto struct record_list labels = {0};
-    for (struct mp_iter it = mp_items(doc_path(body, "metadata.labels")); mp_iter_next(&it);)
+    mp_each(it, doc_path(body, "metadata.labels"))
         if (!str_is(it.key, key))
             record_list_add_pair(&labels, it.key, FIELD_VALUE(NULL, it.value));
     record_list_add_pair(&labels, str_of(key), FIELD_VALUE(NULL, value));

@@ -82,7 +82,7 @@ bool taint_is_by_readiness(struct mp taint)
 
 static bool has_taint(struct mp taints, unsigned rule)
 {
-    for (struct mp_iter it = mp_items(taints); mp_iter_next(&it);)
+    mp_each(it, taints)
         if (mp_is(mp_get(it.value, "key"), taint_rules[rule].key) &&
             mp_is(mp_get(it.value, "effect"), taint_rules[rule].effect))
             return true;
@@ -106,7 +106,7 @@ struct doc *node_tainted_body(const struct object *node, bool no_execute, int64_
     struct mp taints = doc_path(node->body, "spec.taints");
     record_list_auto struct record_list list = {0};
     bool changed = false;
-    for (struct mp_iter it = mp_items(taints); mp_iter_next(&it);) {
+    mp_each(it, taints) {
         int rule = rule_of(it.value, node);
         if (rule >= 0 &&
             (!rule_applies((unsigned)rule, node) || (rule_evicts((unsigned)rule) && !no_execute))) {
@@ -152,7 +152,7 @@ struct doc *node_unknown_status(const struct object *node, int64_t now_s)
 bool node_has_no_execute(const struct object *node)
 {
     struct mp taints = doc_path(node->body, "spec.taints");
-    for (struct mp_iter it = mp_items(taints); mp_iter_next(&it);)
+    mp_each(it, taints)
         if (mp_is(mp_get(it.value, "effect"), "NoExecute")) return true;
     return false;
 }
@@ -161,7 +161,7 @@ bool node_has_no_execute(const struct object *node)
  * first matching toleration decides. */
 static int64_t toleration_s(struct mp tolerations, struct mp taint)
 {
-    for (struct mp_iter it = mp_items(tolerations); mp_iter_next(&it);) {
+    mp_each(it, tolerations) {
         if (!toleration_matches(it.value, taint)) continue;
         struct mp seconds = mp_get(it.value, "tolerationSeconds");
         if (seconds.type == MP_END) return -1;
@@ -176,7 +176,7 @@ int64_t node_tolerated_s(const struct object *node, const struct object *pod)
     int64_t least = -1;
     struct mp taints = doc_path(node->body, "spec.taints");
     struct mp tolerations = doc_path(pod->body, "spec.tolerations");
-    for (struct mp_iter it = mp_items(taints); mp_iter_next(&it);) {
+    mp_each(it, taints) {
         if (!mp_is(mp_get(it.value, "effect"), "NoExecute")) continue;
         int64_t s = toleration_s(tolerations, it.value);
         if (s == -2) return 0;

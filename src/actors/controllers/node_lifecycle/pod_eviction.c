@@ -40,7 +40,7 @@ static bool is_on_hold(const struct watched_node *n)
 {
     if (!lifecycle_is_disrupted(n->controller)) return false;
     struct mp taints = doc_path(n->object->body, "spec.taints");
-    for (struct mp_iter it = mp_items(taints); mp_iter_next(&it);)
+    mp_each(it, taints)
         if (mp_is(mp_get(it.value, "effect"), "NoExecute") && !taint_is_by_readiness(it.value))
             return false;
     return true;

@@ -6,7 +6,7 @@
 /* Returns whether `labels` contains every label of `wanted` with the same value. */
 static bool has_labels(struct mp wanted, struct mp labels)
 {
-    for (struct mp_iter it = mp_items(wanted); mp_iter_next(&it);)
+    mp_each(it, wanted)
         if (!str_eq(mp_str(mp_get_str(labels, it.key)), mp_str(it.value))) return false;
     return true;
 }

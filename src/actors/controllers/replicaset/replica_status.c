@@ -12,7 +12,7 @@ static void list_conditions(const struct replica_set *s, struct record_list *lis
 {
     bool has_failure = false;
     struct mp conditions = status_path(s->owner.object->status, "conditions");
-    for (struct mp_iter it = mp_items(conditions); mp_iter_next(&it);) {
+    mp_each(it, conditions) {
         bool failure = mp_is(mp_get(it.value, "type"), "ReplicaFailure");
         if (failure && s->tried && !s->failure) continue;
         has_failure |= failure;

@@ -70,8 +70,7 @@ static void create_claim(struct stateful_set *s, struct mp template, int64_t ord
 /* Returns whether the claim is owned by an earlier pod of this name, and will therefore be garbage collected. */
 static bool is_left_over(const struct object *claim, const char *pod)
 {
-    for (struct mp_iter it = mp_items(doc_path(claim->body, "metadata.ownerReferences"));
-         mp_iter_next(&it);)
+    mp_each(it, doc_path(claim->body, "metadata.ownerReferences"))
         if (mp_is(mp_get(it.value, "kind"), "Pod") && mp_is(mp_get(it.value, "name"), pod))
             return true;
     return false;
@@ -83,7 +82,7 @@ bool stateful_claims_prepare(struct stateful_set *s, int64_t ordinal)
     char pod[STATEFUL_NAME];
     bool ready = true;
     stateful_pod_name(s->object, ordinal, pod);
-    for (struct mp_iter it = mp_items(templates); mp_iter_next(&it);) {
+    mp_each(it, templates) {
         const struct object *claim = find_claim(s, it.value, ordinal);
         if (!claim) create_claim(s, it.value, ordinal);
         /* A claim that is being deleted will be recreated, since its removal queues the set again. */
@@ -150,7 +149,7 @@ void stateful_claims_own(struct stateful_set *s, const struct stateful_pod *pod)
     bool surplus = pod->row.key < s->view.first || pod->row.key >= s->view.end;
     bool by_scale = deletes(s->object, "whenScaled"), by_set = deletes(s->object, "whenDeleted");
     const struct object *owner = surplus && by_scale ? pod->row.object : by_set ? s->object : NULL;
-    for (struct mp_iter it = mp_items(templates); mp_iter_next(&it);) {
+    mp_each(it, templates) {
         const struct object *claim = find_claim(s, it.value, pod->row.key);
         if (claim && !claim->deleted_s) own_claim(s, claim, pod->row.object, owner);
     }

@@ -33,7 +33,7 @@ void stateful_pod_failed(struct stateful_set *s, const char *pod, const char *wh
 
 static bool is_claim_template(struct mp templates, struct str volume)
 {
-    for (struct mp_iter it = mp_items(templates); mp_iter_next(&it);)
+    mp_each(it, templates)
         if (str_eq(mp_str(mp_path(it.value, "metadata.name")), volume)) return true;
     return false;
 }
@@ -44,14 +44,14 @@ static void list_volumes(struct record_list *list, const struct object *set, str
                          int64_t ordinal)
 {
     struct mp templates = doc_path(set->body, "spec.volumeClaimTemplates");
-    for (struct mp_iter it = mp_items(templates); mp_iter_next(&it);) {
+    mp_each(it, templates) {
         char claim[STATEFUL_NAME];
         stateful_claim_name(set, it.value, ordinal, claim);
         record_list_add(list,
                         RECORD(FIELD_TEXT("name", mp_path(it.value, "metadata.name")),
                                FIELD_MAP("persistentVolumeClaim", FIELD_TEXT("claimName", claim))));
     }
-    for (struct mp_iter it = mp_items(volumes); mp_iter_next(&it);)
+    mp_each(it, volumes)
         if (!is_claim_template(templates, mp_str(mp_get(it.value, "name"))))
             record_list_add(list, FIELD_VALUE(NULL, it.value));
 }

@@ -24,7 +24,7 @@ static bool is_idle(const struct object *pod)
     if (mp_is(status_path(pod->status, "phase"), "Pending")) return true;
     for (unsigned i = 0; i < 2; i++) {
         struct mp containers = status_path(pod->status, lists[i]);
-        for (struct mp_iter it = mp_items(containers); mp_iter_next(&it);)
+        mp_each(it, containers)
             if (mp_path(it.value, "state.waiting").type == MP_MAP) return true;
     }
     return false;

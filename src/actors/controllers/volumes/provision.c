@@ -50,7 +50,7 @@ static const char *local_refusal(const struct object *claim, const struct object
 {
     struct mp spec = doc_path(claim->body, "spec"),
               parameters = doc_path(class->body, "parameters");
-    for (struct mp_iter it = mp_items(mp_get(spec, "accessModes")); mp_iter_next(&it);)
+    mp_each(it, mp_get(spec, "accessModes"))
         if (!mp_is(it.value, "ReadWriteOnce") && !mp_is(it.value, "ReadWriteOncePod"))
             return "a node-local directory supports only the access modes ReadWriteOnce and "
                    "ReadWriteOncePod";
@@ -66,7 +66,7 @@ static const char *local_refusal(const struct object *claim, const struct object
         return "a directory has no mount options: remove mountOptions from the class";
     if (!storage_class_waits(class))
         return "no node was chosen: the class needs volumeBindingMode WaitForFirstConsumer";
-    for (struct mp_iter it = mp_items(parameters); mp_iter_next(&it);)
+    mp_each(it, parameters)
         if (!str_is(it.key, "directory") || name_check_dns_label(mp_str(it.value)))
             return "the class may have one parameter: \"directory\", a name of a-z, 0-9 and -";
     return NULL;

@@ -10,7 +10,7 @@
 static struct str storage_version(const struct doc *body)
 {
     struct mp list = doc_path(body, "spec.versions");
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
+    mp_each(it, list)
         if (mp_bool(mp_get(it.value, "storage"), false)) return mp_str(mp_get(it.value, "name"));
     return (struct str){0};
 }

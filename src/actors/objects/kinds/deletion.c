@@ -68,7 +68,7 @@ bool object_adds_no_finalizers(const struct actor *a, const struct command *c, s
     struct str added = {0};
     if (!a->object->deleted_s) return true;
     struct mp before = doc_path(a->object->body, "metadata.finalizers");
-    for (struct mp_iter it = mp_items(before); mp_iter_next(&it);)
+    mp_each(it, before)
         if (mp_str(it.value).n) map_put(&old, it.value.s.p, it.value.s.n, &old);
     struct mp_iter it = mp_items(doc_path(c->body, "metadata.finalizers"));
     while (!added.n && mp_iter_next(&it))

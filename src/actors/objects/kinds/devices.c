@@ -20,9 +20,9 @@ static bool same_text_at(struct mp a, struct mp b, const char *key)
 static struct mp stored_taint_time(const struct object *slice, struct mp device, struct mp taint)
 {
     struct mp devices = doc_path(slice ? slice->body : NULL, "spec.devices");
-    for (struct mp_iter it = mp_items(devices); mp_iter_next(&it);) {
+    mp_each(it, devices) {
         if (!same_text_at(it.value, device, "name")) continue;
-        for (struct mp_iter old = mp_items(mp_get(it.value, "taints")); mp_iter_next(&old);)
+        mp_each(old, mp_get(it.value, "taints"))
             if (same_text_at(old.value, taint, "key") && same_text_at(old.value, taint, "value") &&
                 same_text_at(old.value, taint, "effect"))
                 return mp_get(old.value, "timeAdded");
@@ -35,9 +35,9 @@ static struct doc *slice_with_taint_times(const struct object *old, struct doc *
 {
     record_list_auto struct record_list devices = {0};
     bool changes = false;
-    for (struct mp_iter it = mp_items(doc_path(body, "spec.devices")); mp_iter_next(&it);) {
+    mp_each(it, doc_path(body, "spec.devices")) {
         record_list_auto struct record_list taints = {0};
-        for (struct mp_iter taint = mp_items(mp_get(it.value, "taints")); mp_iter_next(&taint);) {
+        mp_each(taint, mp_get(it.value, "taints")) {
             struct mp added = mp_get(taint.value, "timeAdded");
             changes |= added.type != MP_STR;
             if (added.type != MP_STR) added = stored_taint_time(old, it.value, taint.value);

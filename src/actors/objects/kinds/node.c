@@ -25,7 +25,7 @@ static bool resource_is_extended(struct str name)
 
 static bool any_extended(struct mp resources)
 {
-    for (struct mp_iter it = mp_items(resources); mp_iter_next(&it);)
+    mp_each(it, resources)
         if (resource_is_extended(it.key)) return true;
     return false;
 }
@@ -64,13 +64,13 @@ static struct record_field extended_amount(const struct amounts_change *c, struc
 static struct doc *with_extended(struct doc *status, const struct amounts_change *c)
 {
     record_list_auto struct record_list all = {0};
-    for (struct mp_iter it = mp_items(mp_get(c->given, c->map)); mp_iter_next(&it);)
+    mp_each(it, mp_get(c->given, c->map))
         if (!resource_is_extended(it.key))
             record_list_add_pair(&all, it.key, FIELD_VALUE(NULL, it.value));
-    for (struct mp_iter it = mp_items(mp_get(c->before, "capacity")); mp_iter_next(&it);)
+    mp_each(it, mp_get(c->before, "capacity"))
         if (resource_is_extended(it.key))
             record_list_add_pair(&all, it.key, extended_amount(c, it.key));
-    for (struct mp_iter it = mp_items(mp_get(c->given, "capacity")); mp_iter_next(&it);)
+    mp_each(it, mp_get(c->given, "capacity"))
         if (resource_is_extended(it.key) && amount_of(c->before, "capacity", it.key).type == MP_END)
             record_list_add_pair(&all, it.key, extended_amount(c, it.key));
     return replace_field(status, FIELD_MAP(c->map, FIELD_PAIRS(&all)));
@@ -117,7 +117,7 @@ static struct doc *with_plugin_condition(const struct object *node, struct doc *
     if (kept.type == MP_END || doc_condition(reported, "NetworkUnavailable").type != MP_END)
         return reported;
     record_list_add(&all, FIELD_VALUE(NULL, kept));
-    for (struct mp_iter it = mp_items(doc_path(reported, "conditions")); mp_iter_next(&it);)
+    mp_each(it, doc_path(reported, "conditions"))
         record_list_add(&all, FIELD_VALUE(NULL, it.value));
     return replace_field(reported, FIELD_LIST("conditions", &all));
 }

@@ -74,7 +74,7 @@ bool object_spec_differs(const struct doc *old, const struct doc *new)
     if (a.count - (mp_get(a, "apiVersion").type != MP_END) !=
         b.count - (mp_get(b, "apiVersion").type != MP_END))
         return true;
-    for (struct mp_iter it = mp_items(a); mp_iter_next(&it);)
+    mp_each(it, a)
         if (is_spec(it.key) && !mp_same(it.value, mp_get_str(b, it.key))) return true;
     return false;
 }

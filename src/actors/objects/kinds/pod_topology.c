@@ -9,7 +9,7 @@
 /* The selector is either a LabelSelector or the plain map of a ReplicationController. */
 static bool selector_uses(struct mp selector, const char *key)
 {
-    for (struct mp_iter it = mp_items(mp_get(selector, "matchExpressions")); mp_iter_next(&it);)
+    mp_each(it, mp_get(selector, "matchExpressions"))
         if (mp_is(mp_get(it.value, "key"), key)) return true;
     return mp_get(mp_get(selector, "matchLabels"), key).type == MP_STR ||
            mp_get(selector, key).type == MP_STR;
@@ -18,8 +18,7 @@ static bool selector_uses(struct mp selector, const char *key)
 static bool owner_selects_by(struct world *w, const struct doc *pod, const char *key)
 {
     struct uid uid;
-    for (struct mp_iter it = mp_items(doc_path(pod, "metadata.ownerReferences"));
-         mp_iter_next(&it);) {
+    mp_each(it, doc_path(pod, "metadata.ownerReferences")) {
         const struct actor *owner =
             uid_parse(mp_str(mp_get(it.value, "uid")), &uid) ? world_by_uid(w, &uid) : NULL;
         if (owner && owner->object &&

@@ -39,7 +39,7 @@ static bool fit_document(struct world *w, const struct actor *a, bool is_status,
 
 static struct mp list_appliers(const struct doc *body, struct record_list *list)
 {
-    for (struct mp_iter it = mp_items(doc_path(body, MANAGED_FIELDS)); mp_iter_next(&it);)
+    mp_each(it, doc_path(body, MANAGED_FIELDS))
         if (mp_is(mp_get(it.value, "operation"), "Apply"))
             record_list_add(list, FIELD_VALUE(NULL, it.value));
     return record_list_end(list);

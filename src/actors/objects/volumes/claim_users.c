@@ -111,7 +111,7 @@ static const struct object *moved_pod(const struct change *change)
 static void pod_moved(struct claim_users *u, const struct object *pod, bool exists)
 {
     char name[CLAIM_NAME];
-    for (struct mp_iter it = mp_items(doc_path(pod->body, "spec.volumes")); mp_iter_next(&it);) {
+    mp_each(it, doc_path(pod->body, "spec.volumes")) {
         if (!pod_claim_name(object_name(pod), it.value, name)) continue;
         (exists ? use_begin : use_end)(u, pod, str_of(name));
     }
@@ -122,7 +122,7 @@ void claim_users_moved(const struct change *change, claim_users_fn *fn, void *ct
     char name[CLAIM_NAME];
     const struct object *pod = moved_pod(change);
     if (!pod) return;
-    for (struct mp_iter it = mp_items(doc_path(pod->body, "spec.volumes")); mp_iter_next(&it);)
+    mp_each(it, doc_path(pod->body, "spec.volumes"))
         if (pod_claim_name(object_name(pod), it.value, name)) fn(ctx, pod->id->ns, str_of(name));
 }
 

@@ -83,10 +83,10 @@ bool storage_class_provisions(const struct object *class)
 /* A term matches if, for each of its keys, the node has that label with one of the listed values. */
 static bool term_allows(struct mp term, struct mp labels)
 {
-    for (struct mp_iter it = mp_items(mp_get(term, "matchLabelExpressions")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(term, "matchLabelExpressions")) {
         struct mp label = mp_get_str(labels, mp_str(mp_get(it.value, "key")));
         bool found = false;
-        for (struct mp_iter v = mp_items(mp_get(it.value, "values")); mp_iter_next(&v);)
+        mp_each(v, mp_get(it.value, "values"))
             found |= label.type == MP_STR && str_eq(label.s, mp_str(v.value));
         if (!found) return false;
     }
@@ -100,7 +100,7 @@ bool storage_class_allows(const struct object *class, const struct object *node)
         node_runs_kubelet(node))
         return false;
     if (!terms.count) return true;
-    for (struct mp_iter it = mp_items(terms); mp_iter_next(&it);)
+    mp_each(it, terms)
         if (term_allows(it.value, object_labels(node))) return true;
     return false;
 }
@@ -151,7 +151,7 @@ unsigned access_modes_of(struct mp spec)
     static const char *const known[ACCESS_MODES] = {"ReadWriteOnce", "ReadOnlyMany",
                                                     "ReadWriteMany", "ReadWriteOncePod"};
     unsigned modes = 0;
-    for (struct mp_iter it = mp_items(mp_get(spec, "accessModes")); mp_iter_next(&it);)
+    mp_each(it, mp_get(spec, "accessModes"))
         for (unsigned i = 0; i < ACCESS_MODES; i++)
             if (mp_is(it.value, known[i])) modes |= 1U << i;
     return modes;

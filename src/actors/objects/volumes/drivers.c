@@ -26,7 +26,7 @@ struct object *volume_of_claim(struct world *w, const struct object *claim)
 
 struct mp node_out_of_service(const struct object *node)
 {
-    for (struct mp_iter it = mp_items(doc_path(node->body, "spec.taints")); mp_iter_next(&it);)
+    mp_each(it, doc_path(node->body, "spec.taints"))
         if (mp_is(mp_get(it.value, "key"), "node.kubernetes.io/out-of-service") &&
             !mp_is(mp_get(it.value, "effect"), "PreferNoSchedule"))
             return it.value;

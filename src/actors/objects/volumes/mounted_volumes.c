@@ -24,7 +24,7 @@ static struct mounted_volume *mounted_find(const struct mounted_volumes *m, stru
 
 static void mounted_add(struct mounted_volumes *m, struct mp list, istr node)
 {
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+    mp_each(it, list) {
         struct str name = mp_str(it.value);
         if (!name.n) continue;
         struct mounted_volume *v = mounted_find(m, name);
@@ -49,12 +49,12 @@ bool mounted_volumes_changed(struct mounted_volumes *m, const struct change *cha
     if ((!before.count && !after.count) || mp_same(before, after)) return false;
     istr node = istr_get(object_name(change->after ? change->after : change->before));
     bool awaited = false;
-    for (struct mp_iter it = mp_items(before); mp_iter_next(&it);) {
+    mp_each(it, before) {
         struct mounted_volume *v = mounted_find(m, mp_str(it.value));
         if (v) map_del(&v->nodes, node, strlen(node));
     }
     mounted_add(m, after, node);
-    for (struct mp_iter it = mp_items(before); mp_iter_next(&it);) {
+    mp_each(it, before) {
         struct mounted_volume *v = mounted_find(m, mp_str(it.value));
         if (!v || v->nodes.count) continue;
         awaited |= v->awaited;

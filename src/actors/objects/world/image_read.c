@@ -80,7 +80,7 @@ static int restore_other(struct world *w, struct str record, struct error *err)
         struct str cluster = mp_str(value);
         snprintf(w->cluster, sizeof w->cluster, "%.*s", STR_ARGS(cluster));
         w->format = (uint64_t)mp_i64(mp_at(v, 3), LEVEL_FIRST);
-        for (struct mp_iter it = mp_items(mp_at(v, 4)); mp_iter_next(&it);) {
+        mp_each(it, mp_at(v, 4)) {
             uint64_t revision = (uint64_t)mp_i64(it.value, 0);
             buf_append(&w->erasures, &revision, sizeof revision);
         }

@@ -64,7 +64,7 @@ int requests_decode(struct requests *r, struct mp v, struct error *err)
     map_free(&r->by_id);
     memset(r->slots, 0, sizeof r->slots);
     r->at = 0;
-    for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) {
+    mp_each(it, v) {
         struct request_id id;
         if (it.value.type != MP_BIN || it.value.s.n != sizeof id) goto damaged;
         memcpy(&id, it.value.s.p, sizeof id);

@@ -81,15 +81,14 @@ void image_index_put(struct image_index *x, const struct node_table *t, uint32_t
     struct mp images = node ? status_path(node->status, "images") : (struct mp){0};
     size_t count = 0;
     node_forget(x, index);
-    for (struct mp_iter it = mp_items(images); mp_iter_next(&it);)
-        count += mp_items(names_if_large(it.value)).left;
+    mp_each(it, images) count += mp_items(names_if_large(it.value)).left;
     if (!count) return;
     struct node_images *has = mem_alloc(sizeof *has + count * sizeof *has->copies);
     *has = (struct node_images){.node = index};
     map_put(&x->by_node, &has->node, sizeof has->node, has);
-    for (struct mp_iter it = mp_items(images); mp_iter_next(&it);) {
+    mp_each(it, images) {
         int64_t bytes = mp_i64(mp_get(it.value, "sizeBytes"), 0);
-        for (struct mp_iter name = mp_items(names_if_large(it.value)); mp_iter_next(&name);) {
+        mp_each(name, names_if_large(it.value)) {
             struct image *image = mp_str(name.value).n ? image_get(x, name.value.s) : NULL;
             if (!image || copy_on(image, t, index)) continue;
             struct image_copy *c = &has->copies[has->count++];
@@ -129,7 +128,7 @@ struct pod_images pod_images_find(const struct image_index *x, const struct pod_
     struct mp spec = mp_whole(pod->spec.p, pod->spec.n);
     struct pod_images p = {0};
     for (size_t i = 0; i < COUNT_OF(lists); i++)
-        for (struct mp_iter it = mp_items(mp_get(spec, lists[i])); mp_iter_next(&it);) {
+        mp_each(it, mp_get(spec, lists[i])) {
             const struct image *image = image_find(x, mp_str(mp_get(it.value, "image")));
             if (image && p.count < POD_IMAGES_MAX) p.at[p.count++] = image;
             p.containers++;

@@ -7,7 +7,7 @@
 static struct mp conditions_of_device(struct mp devices, struct mp result)
 {
     static const char *const keys[] = {"driver", "pool", "device", "shareID"};
-    for (struct mp_iter it = mp_items(devices); mp_iter_next(&it);) {
+    mp_each(it, devices) {
         bool is_same = true;
         for (size_t i = 0; i < COUNT_OF(keys); i++)
             is_same &= str_eq(mp_str(mp_get(it.value, keys[i])), mp_str(mp_get(result, keys[i])));
@@ -19,16 +19,16 @@ static struct mp conditions_of_device(struct mp devices, struct mp result)
 struct binding_progress binding_progress_of(struct mp allocation, struct mp devices, int64_t now_s)
 {
     struct binding_progress progress = {.state = BINDING_READY};
-    for (struct mp_iter r = mp_items(mp_path(allocation, "devices.results")); mp_iter_next(&r);) {
+    mp_each(r, mp_path(allocation, "devices.results")) {
         struct mp wanted = mp_get(r.value, "bindingConditions");
         if (!wanted.count) continue;
         struct mp conditions = conditions_of_device(devices, r.value),
                   failures = mp_get(r.value, "bindingFailureConditions");
         struct str device = mp_str(mp_get(r.value, "device"));
-        for (struct mp_iter it = mp_items(failures); mp_iter_next(&it);)
+        mp_each(it, failures)
             if (condition_is_true(conditions, mp_str(it.value)))
                 return (struct binding_progress){BINDING_FAILED, device, mp_str(it.value)};
-        for (struct mp_iter it = mp_items(wanted); mp_iter_next(&it);)
+        mp_each(it, wanted)
             if (!condition_is_true(conditions, mp_str(it.value)))
                 progress = (struct binding_progress){BINDING_WAITS, device, mp_str(it.value)};
     }

@@ -71,10 +71,10 @@ static struct mp drivers_of(const struct object *csi_node)
 static void csi_node_changed(struct driver_index *x, const struct object *before,
                              const struct object *after)
 {
-    for (struct mp_iter it = mp_items(drivers_of(after)); mp_iter_next(&it);)
+    mp_each(it, drivers_of(after))
         if (mp_str(mp_get(it.value, "name")).n)
             tally_up(&x->registered, mp_str(mp_get(it.value, "name")));
-    for (struct mp_iter it = mp_items(drivers_of(before)); mp_iter_next(&it);)
+    mp_each(it, drivers_of(before))
         tally_down(&x->registered, tally_find(&x->registered, mp_str(mp_get(it.value, "name"))));
 }
 
@@ -101,7 +101,7 @@ bool driver_index_use(struct driver_index *x, istr node, istr ns, struct str pod
 {
     char name[CLAIM_NAME];
     struct claim_key space;
-    for (struct mp_iter it = mp_items(mp_get(pod_spec, "volumes")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(pod_spec, "volumes")) {
         if (!pod_claim_name(pod, it.value, name)) continue;
         struct str key = claim_key(&space, ns, str_of(name));
         struct tally *on = sign > 0 ? tally_up(&x->claims, istr_str(node))
@@ -114,7 +114,7 @@ bool driver_index_use(struct driver_index *x, istr node, istr ns, struct str pod
         }
     }
     const struct object *csi_node = world_get(x->world, x->kinds.node, NULL, istr_str(node));
-    for (struct mp_iter it = mp_items(drivers_of(csi_node)); mp_iter_next(&it);)
+    mp_each(it, drivers_of(csi_node))
         if (mp_path(it.value, "allocatable.count").type == MP_INT) return true;
     return false;
 }
@@ -169,7 +169,7 @@ enum driver_obstacle driver_obstacle(const struct driver_index *x, const struct 
                                      const struct object *node)
 {
     const struct object *csi_node = world_get(x->world, x->kinds.node, NULL, object_name(node));
-    for (struct mp_iter it = mp_items(drivers_of(csi_node)); mp_iter_next(&it);) {
+    mp_each(it, drivers_of(csi_node)) {
         if (!mp_is(mp_get(it.value, "name"), need->name)) continue;
         int64_t limit = mp_i64(mp_path(it.value, "allocatable.count"), INT64_MAX);
         return is_full(x, need, node, limit) ? DRIVER_FULL : DRIVER_FITS;
@@ -245,7 +245,7 @@ bool driver_has_capacity(const struct driver_index *x, const struct object *clas
     buf_auto struct buf key = BUF_INIT;
     struct mp labels = object_labels(node);
     struct str name = object_name(class), none = {0};
-    for (struct mp_iter it = mp_items(labels); mp_iter_next(&it);)
+    mp_each(it, labels)
         if (any_room(tally_find(&x->rooms, room_key(&key, name, it.key, mp_str(it.value))), bytes,
                      labels))
             return true;

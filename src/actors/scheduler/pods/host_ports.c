@@ -22,7 +22,7 @@ static uint64_t text_id(struct str text)
 
 static void ports_of_container(struct mp container, bool host_network, struct host_ports *out)
 {
-    for (struct mp_iter it = mp_items(mp_get(container, "ports")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(container, "ports")) {
         int64_t port = mp_i64(mp_get(it.value, "hostPort"), 0);
         if (!port && host_network) port = mp_i64(mp_get(it.value, "containerPort"), 0);
         if (port <= 0 || port > 65535) continue;
@@ -38,9 +38,8 @@ static void ports_of_container(struct mp container, bool host_network, struct ho
 void host_ports_of_pod(struct mp spec, struct host_ports *out)
 {
     bool host_network = mp_bool(mp_get(spec, "hostNetwork"), false);
-    for (struct mp_iter it = mp_items(mp_get(spec, "containers")); mp_iter_next(&it);)
-        ports_of_container(it.value, host_network, out);
-    for (struct mp_iter it = mp_items(mp_get(spec, "initContainers")); mp_iter_next(&it);)
+    mp_each(it, mp_get(spec, "containers")) ports_of_container(it.value, host_network, out);
+    mp_each(it, mp_get(spec, "initContainers"))
         if (container_is_sidecar(it.value)) ports_of_container(it.value, host_network, out);
 }
 

@@ -18,7 +18,7 @@ static void key_list_add(struct key_list *list, istr key)
 
 static void key_list_add_term(struct key_list *list, struct mp term)
 {
-    for (struct mp_iter it = mp_items(mp_get(term, "matchExpressions")); mp_iter_next(&it);)
+    mp_each(it, mp_get(term, "matchExpressions"))
         key_list_add(list, istr_hold(mp_str(mp_get(it.value, "key"))));
     if (mp_get(term, "matchFields").count) key_list_add(list, node_key_name);
 }
@@ -35,12 +35,9 @@ struct node_keys node_keys_read(struct mp node_selector, struct mp node_affinity
     struct key_list list = {0};
     struct mp required = mp_get(node_affinity, "requiredDuringSchedulingIgnoredDuringExecution"),
               preferred = mp_get(node_affinity, "preferredDuringSchedulingIgnoredDuringExecution");
-    for (struct mp_iter it = mp_items(node_selector); mp_iter_next(&it);)
-        key_list_add(&list, istr_hold(it.key));
-    for (struct mp_iter it = mp_items(mp_get(required, "nodeSelectorTerms")); mp_iter_next(&it);)
-        key_list_add_term(&list, it.value);
-    for (struct mp_iter it = mp_items(preferred); mp_iter_next(&it);)
-        key_list_add_term(&list, mp_get(it.value, "preference"));
+    mp_each(it, node_selector) key_list_add(&list, istr_hold(it.key));
+    mp_each(it, mp_get(required, "nodeSelectorTerms")) key_list_add_term(&list, it.value);
+    mp_each(it, preferred) key_list_add_term(&list, mp_get(it.value, "preference"));
     struct node_keys keys = {.at = list.at};
     if (list.count) qsort(list.at, list.count, sizeof *list.at, key_order);
     for (uint32_t i = 0; i < list.count; i++)

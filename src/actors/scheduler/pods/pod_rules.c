@@ -41,8 +41,7 @@ static struct peers peers_read(istr ns, struct mp rule, struct mp labels)
     p.namespaces = mem_alloc((1 + (own ? 0 : names.count)) * sizeof *p.namespaces);
     if (own) p.namespaces[p.namespace_count++] = ns ? istr_hold(istr_str(ns)) : NULL;
     if (!own)
-        for (struct mp_iter it = mp_items(names); mp_iter_next(&it);)
-            p.namespaces[p.namespace_count++] = istr_hold(mp_str(it.value));
+        mp_each(it, names) p.namespaces[p.namespace_count++] = istr_hold(mp_str(it.value));
     if (by.type == MP_MAP && selector_from_doc(by, &p.namespaces_by_labels, NULL))
         p.namespaces_by_labels = NULL;
     if (!own) qsort(p.namespaces, p.namespace_count, sizeof *p.namespaces, compare_c_strings);
@@ -96,8 +95,7 @@ static struct pod_rule *add_rule(struct reader *r, enum rule_kind kind, struct m
 static void add_near(struct reader *r, struct mp terms)
 {
     const struct peers *first = &r->out->peers[r->out->peers_count];
-    for (struct mp_iter it = mp_items(terms); mp_iter_next(&it);)
-        add_rule(r, RULE_ATTRACTS, it.value)->weight = 1;
+    mp_each(it, terms) add_rule(r, RULE_ATTRACTS, it.value)->weight = 1;
     for (uint32_t i = 0; i < terms.count; i++) {
         struct pod_rule *rule = &r->out->rules[r->out->count++];
         *rule = (struct pod_rule){.kind = RULE_AFFINITY,
@@ -109,7 +107,7 @@ static void add_near(struct reader *r, struct mp terms)
 
 static void add_preferred(struct reader *r, struct mp terms, int sign)
 {
-    for (struct mp_iter it = mp_items(terms); mp_iter_next(&it);) {
+    mp_each(it, terms) {
         struct pod_rule *rule =
             add_rule(r, RULE_PREFERRED_AFFINITY, mp_get(it.value, "podAffinityTerm"));
         rule->weight = (int32_t)(sign * mp_i64(mp_get(it.value, "weight"), 0));
@@ -146,10 +144,9 @@ struct pod_rules *pod_rules_read(istr ns, struct mp labels, struct mp spec)
     r.out->refs = 1;
     r.out->rules = mem_alloc(count * sizeof *r.out->rules);
     r.out->peers = mem_alloc(count * sizeof *r.out->peers);
-    for (struct mp_iter it = mp_items(even); mp_iter_next(&it);) add_spread(&r, it.value);
+    mp_each(it, even) add_spread(&r, it.value);
     add_near(&r, list_of(near, required));
-    for (struct mp_iter it = mp_items(list_of(apart, required)); mp_iter_next(&it);)
-        add_rule(&r, RULE_ANTI_AFFINITY, it.value);
+    mp_each(it, list_of(apart, required)) add_rule(&r, RULE_ANTI_AFFINITY, it.value);
     add_preferred(&r, list_of(near, preferred), 1);
     add_preferred(&r, list_of(apart, preferred), -1);
     return r.out;

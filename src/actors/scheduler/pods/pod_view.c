@@ -25,7 +25,7 @@ static struct mp filled_or_nothing(struct mp v)
 
 static uint64_t owner_id(struct mp owners)
 {
-    for (struct mp_iter it = mp_items(owners); mp_iter_next(&it);) {
+    mp_each(it, owners) {
         if (!mp_bool(mp_get(it.value, "controller"), false)) continue;
         struct str uid = mp_str(mp_get(it.value, "uid"));
         uint64_t owner = digest_of(uid.p, uid.n).lane[0];
@@ -127,11 +127,10 @@ static bool field_copy(const struct mp_iter *it, const char *const *fields, stru
 static void containers_reduce(struct mp containers, struct buf *out)
 {
     mp_put_array(out, containers.count);
-    for (struct mp_iter one = mp_items(containers); mp_iter_next(&one);) {
+    mp_each(one, containers) {
         size_t mark = mp_begin(out);
         uint32_t count = 0;
-        for (struct mp_iter it = mp_items(one.value); mp_iter_next(&it);)
-            count += field_copy(&it, container_fields, out);
+        mp_each(it, one.value) count += field_copy(&it, container_fields, out);
         mp_end_map(out, mark, count);
     }
 }
@@ -143,7 +142,7 @@ static bool spec_reduce(struct mp spec, struct buf *out)
     size_t mark = mp_begin(out);
     uint32_t count = 0;
     bool claims = false;
-    for (struct mp_iter it = mp_items(spec); mp_iter_next(&it);) {
+    mp_each(it, spec) {
         if (it.value.type == MP_ARRAY &&
             (str_is(it.key, "containers") || str_is(it.key, "initContainers"))) {
             mp_put_str(out, it.key);

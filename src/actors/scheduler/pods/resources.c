@@ -79,7 +79,7 @@ static bool is_pod_level(struct str name)
 
 static void reader_add(struct resource_reader *r, struct mp quantities, enum requester by)
 {
-    for (struct mp_iter it = mp_items(quantities); mp_iter_next(&it);) {
+    mp_each(it, quantities) {
         /* The number of pods is tracked separately. */
         if (str_is(it.key, "pods") || (by == BY_WHOLE_POD && !is_pod_level(it.key))) continue;
         unsigned i = 0;
@@ -140,9 +140,9 @@ struct resource_row resource_row_of_node(struct mp quantities, struct extended *
 struct resource_row resource_row_of_pod(struct mp spec, struct extended *extended)
 {
     struct resource_reader r = {.extended = extended};
-    for (struct mp_iter it = mp_items(mp_get(spec, "containers")); mp_iter_next(&it);)
+    mp_each(it, mp_get(spec, "containers"))
         reader_add(&r, mp_path(it.value, "resources.requests"), BY_CONTAINER);
-    for (struct mp_iter it = mp_items(mp_get(spec, "initContainers")); mp_iter_next(&it);)
+    mp_each(it, mp_get(spec, "initContainers"))
         reader_add(&r, mp_path(it.value, "resources.requests"),
                    container_is_sidecar(it.value) ? BY_SIDECAR : BY_INIT_CONTAINER);
     reader_add(&r, mp_path(spec, "resources.requests"), BY_WHOLE_POD);

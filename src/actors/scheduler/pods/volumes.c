@@ -11,7 +11,7 @@
 bool volumes_claimed(struct mp volumes)
 {
     char name[CLAIM_NAME];
-    for (struct mp_iter it = mp_items(volumes); mp_iter_next(&it);)
+    mp_each(it, volumes)
         if (pod_claim_name(STR(""), it.value, name) || mp_get(it.value, "csi").type == MP_MAP)
             return true;
     return false;
@@ -39,7 +39,7 @@ static bool is_zone_label(struct str key)
 static bool is_everywhere(const struct object *volume)
 {
     if (doc_path(volume->body, "spec.nodeAffinity.required").type == MP_MAP) return false;
-    for (struct mp_iter it = mp_items(object_labels(volume)); mp_iter_next(&it);)
+    mp_each(it, object_labels(volume))
         if (is_zone_label(it.key)) return false;
     return true;
 }
@@ -237,8 +237,7 @@ void volumes_read(const struct volume_source *from, const struct object *pod,
                   struct pod_volumes *out)
 {
     *out = (struct pod_volumes){.index = from->drivers};
-    for (struct mp_iter it = mp_items(doc_path(pod->body, "spec.volumes")); mp_iter_next(&it);)
-        add_volume(from, out, pod, it.value);
+    mp_each(it, doc_path(pod->body, "spec.volumes")) add_volume(from, out, pod, it.value);
     if (out->problem) out->holder_count = 0;
     if (out->holder_count) volumes_problem(out, TAKEN);
     out->digest = volumes_digest(out);
@@ -316,10 +315,9 @@ bool volumes_allow_zone(const struct pod_volumes *v, const struct object *node)
 {
     struct mp labels = object_labels(node);
     bool zoned = false;
-    for (struct mp_iter it = mp_items(labels); mp_iter_next(&it);) zoned |= is_zone_label(it.key);
+    mp_each(it, labels) zoned |= is_zone_label(it.key);
     for (uint32_t i = 0; zoned && i < v->count; i++)
-        for (struct mp_iter it = mp_items(doc_path(v->places[i], "metadata.labels"));
-             mp_iter_next(&it);)
+        mp_each(it, doc_path(v->places[i], "metadata.labels"))
             if (is_zone_label(it.key) && !is_one_of(mp_str(it.value), zone_of(labels, it.key)))
                 return false;
     return true;

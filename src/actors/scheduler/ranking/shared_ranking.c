@@ -90,8 +90,7 @@ static void class_id(const struct shared_ranking *r, const struct node_row *row,
     for (uint32_t i = 0; i < r->selected; i++)
         id_add_value(id, node_value(row->object, r->keys[i]));
     if (!row->tainted) return;
-    for (struct mp_iter it = mp_items(doc_path(row->object->body, "spec.taints"));
-         mp_iter_next(&it);) {
+    mp_each(it, doc_path(row->object->body, "spec.taints")) {
         id_add_value(id, mp_str(mp_get(it.value, "key")));
         id_add_value(id, mp_str(mp_get(it.value, "value")));
         id_add_value(id, mp_str(mp_get(it.value, "effect")));

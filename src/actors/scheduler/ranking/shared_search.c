@@ -142,7 +142,7 @@ static void walk_label(struct bucket_walk *w, const struct label_classes *label)
 static void walk_selector(struct bucket_walk *w)
 {
     const struct label_classes *rarest = NULL;
-    for (struct mp_iter it = mp_items(w->pod->selector); mp_iter_next(&it);) {
+    mp_each(it, w->pod->selector) {
         const struct label_classes *label =
             shared_ranking_label(w->ranking, node_key_find(it.key), mp_str(it.value));
         if (!label) return;
@@ -155,9 +155,9 @@ static void walk_selector(struct bucket_walk *w)
 static struct mp term_listed_values(struct mp term, istr *key)
 {
     *key = node_key_name;
-    for (struct mp_iter it = mp_items(mp_get(term, "matchFields")); mp_iter_next(&it);)
+    mp_each(it, mp_get(term, "matchFields"))
         if (mp_is(mp_get(it.value, "operator"), "In")) return mp_get(it.value, "values");
-    for (struct mp_iter it = mp_items(mp_get(term, "matchExpressions")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(term, "matchExpressions")) {
         if (!mp_is(mp_get(it.value, "operator"), "In")) continue;
         *key = node_key_find(mp_str(mp_get(it.value, "key")));
         return mp_get(it.value, "values");
@@ -173,11 +173,10 @@ static bool walk_affinity(struct bucket_walk *w)
     struct mp terms = mp_path(w->pod->affinity,
                               "requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms");
     if (terms.type != MP_ARRAY) return false;
-    for (struct mp_iter it = mp_items(terms); mp_iter_next(&it);)
+    mp_each(it, terms)
         if (term_listed_values(it.value, &key).type != MP_ARRAY) return false;
-    for (struct mp_iter it = mp_items(terms); mp_iter_next(&it);)
-        for (struct mp_iter value = mp_items(term_listed_values(it.value, &key));
-             mp_iter_next(&value);)
+    mp_each(it, terms)
+        mp_each(value, term_listed_values(it.value, &key))
             walk_label(w, shared_ranking_label(w->ranking, key, mp_str(value.value)));
     return true;
 }

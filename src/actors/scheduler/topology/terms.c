@@ -85,7 +85,7 @@ static uint64_t label_number(istr ns, struct str key, struct str value)
  * for terms that select namespaces by label. */
 void rule_group_count_labels(struct topology *t, const struct rule_group *g, int by)
 {
-    for (struct mp_iter it = mp_items(g->labels); mp_iter_next(&it);) {
+    mp_each(it, g->labels) {
         spread_alter(&t->labels, label_number(g->ns, it.key, mp_str(it.value)), 0, by);
         spread_alter(&t->labels, label_number(NULL, it.key, mp_str(it.value)), 0, by);
     }

@@ -127,8 +127,7 @@ uint32_t account_claims_audiences(const struct account_claims *c, struct mp want
     record_list_auto struct record_list list = {0};
     buf_auto struct buf ours = BUF_INIT;
     if (!c->audiences.count) account_put_our_audience(&ours);
-    for (struct mp_iter it = mp_items(c->audiences.count ? c->audiences : mp_read_buf(&ours));
-         mp_iter_next(&it);)
+    mp_each(it, c->audiences.count ? c->audiences : mp_read_buf(&ours))
         if (wanted.count ? mp_list_has(wanted, mp_str(it.value))
                          : account_audience_denotes_us(mp_str(it.value)))
             record_list_add(&list, FIELD_VALUE(NULL, it.value));

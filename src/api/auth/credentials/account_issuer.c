@@ -59,7 +59,7 @@ bool account_audience_denotes_us(struct str audience)
 
 bool account_audience_is_ours(struct mp wanted)
 {
-    for (struct mp_iter it = mp_items(wanted); mp_iter_next(&it);)
+    mp_each(it, wanted)
         if (account_audience_denotes_us(mp_str(it.value))) return true;
     return !wanted.count;
 }
@@ -76,7 +76,7 @@ void account_put_our_audience(struct buf *out)
 void account_put_wanted_audience(struct mp wanted, struct buf *out)
 {
     record_list_auto struct record_list list = {0};
-    for (struct mp_iter it = mp_items(wanted); mp_iter_next(&it);)
+    mp_each(it, wanted)
         if (account_audience_denotes_us(mp_str(it.value)))
             record_list_add(&list, FIELD_VALUE(NULL, it.value));
     if (wanted.count)

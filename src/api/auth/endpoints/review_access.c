@@ -46,7 +46,7 @@ static struct str reviewed_node(struct mp resource, struct field_selector **pars
                                                                : NULL;
     if (!kind || mp_str(mp_get(resource, "group")).n) return (struct str){0};
     const char *field = authorize_node_field(kind);
-    for (struct mp_iter it = mp_items(mp_get(selector, "requirements")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(selector, "requirements")) {
         struct mp values = mp_get(it.value, "values");
         if (mp_is(mp_get(it.value, "key"), field) && mp_is(mp_get(it.value, "operator"), "In") &&
             values.count == 1)

@@ -78,7 +78,7 @@ static bool token_check_duration(struct request *r, struct mp doc)
 /* Another service does not learn that the pod is gone, so a token that it accepts is never extended. */
 static bool audiences_are_all_ours(struct mp audiences)
 {
-    for (struct mp_iter it = mp_items(audiences); mp_iter_next(&it);)
+    mp_each(it, audiences)
         if (!account_audience_denotes_us(mp_str(it.value))) return false;
     return true;
 }

@@ -195,7 +195,7 @@ static bool volumes_name_secret(const struct node_index *x, const struct object 
                                 struct str name)
 {
     char claim[CLAIM_NAME];
-    for (struct mp_iter it = mp_items(doc_path(pod->body, "spec.volumes")); mp_iter_next(&it);) {
+    mp_each(it, doc_path(pod->body, "spec.volumes")) {
         if (!pod_claim_name(object_name(pod), it.value, claim)) continue;
         mem_auto char *key = mem_printf("%s/%s", pod->id->ns, claim);
         const struct claimed_volume *claimed = map_get(&x->claims, key, strlen(key));
@@ -233,7 +233,7 @@ static void certificate_count(struct node_index *x, struct str ns, struct str na
 static void listener_count(struct node_index *x, struct str ns, struct mp listener, bool more)
 {
     struct mp refs = mp_path(listener, "tls.certificateRefs");
-    for (struct mp_iter it = mp_items(refs); mp_iter_next(&it);) {
+    mp_each(it, refs) {
         struct gateway_reference r = certificate_reference(ns, it.value);
         if (!r.group.n && str_is(r.kind, "Secret")) certificate_count(x, r.ns, r.name, ns, more);
     }
@@ -244,7 +244,7 @@ static void certificates_count(struct node_index *x, const struct object *o, boo
     struct str ns = istr_str(o->id->ns);
     bool is_ingress = o->id->kind == kind_ingress;
     struct mp users = doc_path(o->body, is_ingress ? "spec.tls" : "spec.listeners");
-    for (struct mp_iter it = mp_items(users); mp_iter_next(&it);) {
+    mp_each(it, users) {
         struct str name = mp_str(mp_get(it.value, "secretName"));
         if (!is_ingress)
             listener_count(x, ns, it.value, more);
@@ -283,7 +283,7 @@ static bool gateway_uses(const struct node_index *x, struct str ns, struct str n
     for (size_t i = 0; (grant = map_next(&x->grants, &i));) {
         struct mp spec = doc_path(grant->body, "spec");
         if (!str_is(ns, grant->id->ns)) continue;
-        for (struct mp_iter it = mp_items(mp_get(spec, "from")); mp_iter_next(&it);) {
+        mp_each(it, mp_get(spec, "from")) {
             struct str from = mp_str(mp_get(it.value, "namespace"));
             const struct gateway_reference r = {STR("Gateway"), from, STR(""),
                                                 STR("Secret"),  ns,   name};
@@ -401,7 +401,7 @@ static void search_reference(void *ctx, const struct kind *kind, struct str name
 static bool pod_mounts_claim(const struct object *pod, struct mp spec, struct str claim)
 {
     char name[CLAIM_NAME];
-    for (struct mp_iter it = mp_items(mp_get(spec, "volumes")); mp_iter_next(&it);)
+    mp_each(it, mp_get(spec, "volumes"))
         if (pod_claim_name(object_name(pod), it.value, name) && str_is(claim, name)) return true;
     return false;
 }

@@ -53,14 +53,13 @@ static struct str driver_of_volume(struct world *w, const struct object *pod, st
 static bool volume_needs_audience(struct world *w, const struct object *pod, struct mp volume,
                                   struct str audience, struct buf *missing)
 {
-    for (struct mp_iter it = mp_items(mp_path(volume, "projected.sources")); mp_iter_next(&it);)
+    mp_each(it, mp_path(volume, "projected.sources"))
         if (names_audience(mp_get(it.value, "serviceAccountToken"), audience)) return true;
     struct str name = driver_of_volume(w, pod, volume, missing);
     const struct object *driver =
         find_or_note(w, driver_kinds().driver, NULL, name, "csidriver.storage.k8s.io", missing);
     if (!driver) return false;
-    for (struct mp_iter it = mp_items(doc_path(driver->body, "spec.tokenRequests"));
-         mp_iter_next(&it);)
+    mp_each(it, doc_path(driver->body, "spec.tokenRequests"))
         if (names_audience(it.value, audience)) return true;
     return false;
 }
@@ -68,7 +67,7 @@ static bool volume_needs_audience(struct world *w, const struct object *pod, str
 bool pod_needs_audience(struct world *w, const struct object *pod, struct str audience,
                         struct buf *missing)
 {
-    for (struct mp_iter it = mp_items(doc_path(pod->body, "spec.volumes")); mp_iter_next(&it);)
+    mp_each(it, doc_path(pod->body, "spec.volumes"))
         if (volume_needs_audience(w, pod, it.value, audience, missing)) return true;
     return false;
 }

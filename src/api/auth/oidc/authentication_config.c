@@ -415,7 +415,7 @@ void authentication_config_unref(struct authentication_config *c)
 bool authentication_config_allows_anonymous(const struct authentication_config *c, struct str path)
 {
     if (!c || !c->limits_anonymous) return true;
-    for (struct mp_iter it = mp_items(c->anonymous_conditions); mp_iter_next(&it);)
+    mp_each(it, c->anonymous_conditions)
         if (str_eq(mp_str(mp_get(it.value, "path")), path)) return true;
     return false;
 }

@@ -79,7 +79,7 @@ static void put_as_doubles(struct mp value, struct buf *out)
         mp_put_double(out, (double)value.u);
     } else if (value.type == MP_MAP || value.type == MP_ARRAY) {
         (value.type == MP_MAP ? mp_put_map : mp_put_array)(out, value.count);
-        for (struct mp_iter it = mp_items(value); mp_iter_next(&it);) {
+        mp_each(it, value) {
             if (it.map) mp_put_str(out, it.key);
             put_as_doubles(it.value, out);
         }

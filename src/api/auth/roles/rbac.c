@@ -49,7 +49,7 @@ static void role_put(struct rbac *r, struct object *o)
     role->key = key_copy(&key);
     role->object = object_ref(o);
     if (count)
-        for (struct mp_iter it = mp_items(rules); mp_iter_next(&it);) {
+        mp_each(it, rules) {
             struct rbac_rule *rule = &role->rules[role->count++];
             rbac_rule_read(it.value, rule);
             role->cost += rule->cost;
@@ -111,7 +111,7 @@ static void binding_add_subjects(struct rbac *r, struct binding *b)
     buf_auto struct buf key = BUF_INIT, name = BUF_INIT;
     size_t count = subjects.type == MP_ARRAY ? subjects.count : 0;
     b->members = mem_zalloc((count + 1) * sizeof *b->members);
-    for (struct mp_iter it = mp_items(subjects); mp_iter_next(&it);) {
+    mp_each(it, subjects) {
         struct str kind = rbac_subject_read(it.value, ns, &name);
         if (!kind.n) continue;
         key_write(&key, kind, ns, buf_str(&name));

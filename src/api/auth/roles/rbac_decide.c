@@ -65,7 +65,7 @@ static bool visit_namespace(struct rbac_walk *w, const struct rbac_user *u, stru
 {
     buf_auto struct buf key = BUF_INIT;
     if (!visit_subject(w, &key, "User", ns, u->name)) return false;
-    for (struct mp_iter it = mp_items(u->groups); mp_iter_next(&it);)
+    mp_each(it, u->groups)
         if (!visit_subject(w, &key, "Group", ns, mp_str(it.value))) return false;
     return true;
 }

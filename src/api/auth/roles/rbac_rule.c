@@ -10,7 +10,7 @@ static struct rbac_texts texts_read(struct mp list, size_t *cost)
     struct rbac_texts t = {0};
     if (list.type != MP_ARRAY || !list.count) return t;
     t.items = mem_alloc(list.count * sizeof *t.items);
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+    mp_each(it, list) {
         struct str text = mp_str(it.value);
         t.items[t.count++] = text;
         *cost += 1 + text.n / COST_BYTES;

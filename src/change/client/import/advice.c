@@ -22,7 +22,7 @@ struct advisor {
 
 static bool has_driver(const struct advisor *a, struct str name)
 {
-    for (struct mp_iter it = mp_items(a->target->drivers); mp_iter_next(&it);)
+    mp_each(it, a->target->drivers)
         if (str_eq(mp_str(mp_path(it.value, "metadata.name")), name)) return true;
     return import_is_wanted(import_find(a->plan, TYPE_DRIVERS, STR(""), name));
 }
@@ -117,7 +117,7 @@ static bool node_fits(struct mp node, struct mp spec)
 {
     struct mp name = mp_get(spec, "nodeName"), labels = mp_path(node, "metadata.labels");
     if (mp_str(name).n && !mp_same(name, mp_path(node, "metadata.name"))) return false;
-    for (struct mp_iter it = mp_items(mp_get(spec, "nodeSelector")); mp_iter_next(&it);)
+    mp_each(it, mp_get(spec, "nodeSelector"))
         if (!mp_same(it.value, mp_get_str(labels, it.key))) return false;
     return true;
 }
@@ -127,7 +127,7 @@ static void advise_placement(const struct advisor *a, struct mp spec)
     if (a->target->nodes.type != MP_ARRAY || import_is(a->item, "pods") ||
         (!mp_get(spec, "nodeSelector").count && !mp_str(mp_get(spec, "nodeName")).n))
         return;
-    for (struct mp_iter it = mp_items(a->target->nodes); mp_iter_next(&it);)
+    mp_each(it, a->target->nodes)
         if (node_fits(it.value, spec)) return;
     ADVISE(a, "no node of the target matches its nodeSelector or nodeName");
 }
@@ -180,7 +180,7 @@ static void advise_secret(const struct advisor *a)
 static void advise_cluster_binding(const struct advisor *a)
 {
     buf_auto struct buf others = BUF_INIT;
-    for (struct mp_iter it = mp_items(mp_get(a->item->source, "subjects")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(a->item->source, "subjects")) {
         struct str ns = mp_str(mp_get(it.value, "namespace"));
         if (!a->item->is_included && !import_has_namespace(a->plan, ns))
             buf_printf(&others, "%s%.*s %.*s%s%.*s", others.len ? ", " : "",
@@ -194,8 +194,8 @@ static void advise_cluster_binding(const struct advisor *a)
 
 static void advise_mutating_hooks(const struct advisor *a)
 {
-    for (struct mp_iter hook = mp_items(mp_get(a->item->source, "webhooks")); mp_iter_next(&hook);)
-        for (struct mp_iter it = mp_items(mp_get(hook.value, "rules")); mp_iter_next(&it);) {
+    mp_each(hook, mp_get(a->item->source, "webhooks"))
+        mp_each(it, mp_get(hook.value, "rules")) {
             struct mp resources = mp_get(it.value, "resources");
             if (!mp_list_has(resources, STR("pods")) && !mp_list_has(resources, STR("*"))) continue;
             ADVISE(a, "is created after the workloads; restart the pods that it has to mutate, or "
@@ -215,8 +215,7 @@ static void advise_crd(const struct advisor *a)
 
 static void advise_owners(const struct advisor *a)
 {
-    for (struct mp_iter it = mp_items(mp_path(a->item->source, "metadata.ownerReferences"));
-         mp_iter_next(&it);) {
+    mp_each(it, mp_path(a->item->source, "metadata.ownerReferences")) {
         const struct import_item *owner = import_find_owner(a->plan, it.value);
         if (!import_is_wanted(owner) && !(owner && owner->uid))
             ADVISE(a, "loses its owner, %.*s %.*s, which is not imported",

@@ -164,8 +164,7 @@ static bool drop_node_port(struct buf *body, struct str field, struct buf *dropp
 {
     record_list_auto struct record_list ports = {0};
     bool found = false;
-    for (struct mp_iter it = mp_items(mp_path(mp_read_buf(body), "spec.ports"));
-         mp_iter_next(&it);) {
+    mp_each(it, mp_path(mp_read_buf(body), "spec.ports")) {
         mem_auto char *path = mem_printf("spec.ports[%u].nodePort", ports.count);
         bool drops = str_is(field, path) && describe_port(mp_get(it.value, "nodePort"), dropped);
         record_list_add(&ports,
@@ -180,7 +179,7 @@ bool import_drop_address(struct buf *body, struct mp status, struct buf *dropped
 {
     static const char health[] = "spec.healthCheckNodePort";
     struct str message = mp_str(mp_get(status, "message"));
-    for (struct mp_iter it = mp_items(mp_path(status, "details.causes")); mp_iter_next(&it);) {
+    mp_each(it, mp_path(status, "details.causes")) {
         struct str field = mp_str(mp_get(it.value, "field"));
         bool is_ip = str_starts(field, "spec.clusterIP") || str_starts(field, "spec.ipFamilies");
         if (is_ip ? drop_cluster_ips(body, dropped) : drop_node_port(body, field, dropped))
@@ -199,8 +198,7 @@ bool import_drop_address(struct buf *body, struct mp status, struct buf *dropped
 
 static bool has_owner(struct mp object, const char *uid)
 {
-    for (struct mp_iter it = mp_items(mp_path(object, "metadata.ownerReferences"));
-         mp_iter_next(&it);)
+    mp_each(it, mp_path(object, "metadata.ownerReferences"))
         if (mp_is(mp_get(it.value, "uid"), uid)) return true;
     return false;
 }
@@ -209,11 +207,9 @@ void import_owner_references(const struct import_plan *p, const struct import_it
                              struct mp live, struct buf *out)
 {
     record_list_auto struct record_list list = {0};
-    for (struct mp_iter it = mp_items(mp_path(live, "metadata.ownerReferences"));
-         mp_iter_next(&it);)
+    mp_each(it, mp_path(live, "metadata.ownerReferences"))
         record_list_add(&list, FIELD_VALUE(NULL, it.value));
-    for (struct mp_iter it = mp_items(mp_path(i->source, "metadata.ownerReferences"));
-         mp_iter_next(&it);) {
+    mp_each(it, mp_path(i->source, "metadata.ownerReferences")) {
         const struct import_item *owner = import_find_owner(p, it.value);
         if (owner && owner->uid && !has_owner(live, owner->uid))
             record_list_add(&list, FIELD_EDIT(NULL, it.value, FIELD_TEXT("uid", owner->uid)));
@@ -228,7 +224,7 @@ static void translate_owner_keys(const struct import_plan *p, struct buf *entry)
     record_list_auto struct record_list pairs = {0};
     struct mp set = mp_path(mp_read_buf(entry), path);
     if (set.type != MP_MAP) return;
-    for (struct mp_iter it = mp_items(set); mp_iter_next(&it);) {
+    mp_each(it, set) {
         buf_auto struct buf reference = BUF_INIT, key = BUF_INIT;
         bool is_reference =
             str_starts(it.key, "k:") && !json_parse(it.key.p + 2, it.key.n - 2, &reference, NULL);
@@ -245,8 +241,7 @@ static void translate_owner_keys(const struct import_plan *p, struct buf *entry)
 
 static bool has_status_entry(struct mp object, struct mp manager)
 {
-    for (struct mp_iter it = mp_items(mp_path(object, "metadata.managedFields"));
-         mp_iter_next(&it);)
+    mp_each(it, mp_path(object, "metadata.managedFields"))
         if (mp_same(mp_get(it.value, "manager"), manager) &&
             mp_is(mp_get(it.value, "subresource"), "status"))
             return true;
@@ -257,16 +252,14 @@ void import_managed_fields(const struct import_plan *p, const struct import_item
                            struct buf *out)
 {
     record_list_auto struct record_list list = {0};
-    for (struct mp_iter it = mp_items(mp_path(i->source, "metadata.managedFields"));
-         mp_iter_next(&it);) {
+    mp_each(it, mp_path(i->source, "metadata.managedFields")) {
         buf_auto struct buf entry = BUF_INIT;
         if (mp_is(mp_get(it.value, "manager"), IMPORT_MANAGER)) continue;
         mp_put(&entry, it.value);
         translate_owner_keys(p, &entry);
         record_list_add(&list, FIELD_VALUE(NULL, &entry));
     }
-    for (struct mp_iter it = mp_items(mp_path(live, "metadata.managedFields"));
-         mp_iter_next(&it);) {
+    mp_each(it, mp_path(live, "metadata.managedFields")) {
         struct mp manager = mp_get(it.value, "manager");
         if (mp_is(mp_get(it.value, "subresource"), "status") && !mp_is(manager, IMPORT_MANAGER) &&
             !has_status_entry(i->source, manager))
@@ -282,7 +275,7 @@ bool import_is_unfinished(const struct import_item *i, struct mp live)
     bool source_has_owners = mp_path(i->source, "metadata.managedFields").count;
     /* Logship never lets a token Secret lose its last field manager. */
     if (import_is_token(i) && !source_has_owners) return false;
-    for (struct mp_iter it = mp_items(managers); mp_iter_next(&it);)
+    mp_each(it, managers)
         if (mp_is(mp_get(it.value, "manager"), IMPORT_MANAGER)) return true;
     /* An update records no manager in an object that has none. */
     return source_has_owners && !managers.count;
@@ -307,7 +300,7 @@ void import_status(const struct import_item *i, struct mp live, struct buf *out)
     mp_put(out, status);
     rebase_generation(i, live, out);
     if (old.type != MP_ARRAY) return;
-    for (struct mp_iter it = mp_items(old); mp_iter_next(&it);) {
+    mp_each(it, old) {
         buf_auto struct buf condition = BUF_INIT;
         mp_put(&condition, it.value);
         rebase_generation(i, live, &condition);

@@ -135,7 +135,7 @@ static bool contains(struct str text, struct str part)
 static bool reveals_secret(const struct import_item *i, struct str text)
 {
     if (!i || !import_is(i, "secrets")) return false;
-    for (struct mp_iter it = mp_items(mp_get(i->source, "data")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(i->source, "data")) {
         buf_auto struct buf value = BUF_INIT;
         if (!base64_decode(mp_str(it.value), &value) || contains(text, mp_str(it.value)))
             return true;
@@ -164,7 +164,7 @@ const char *import_rejection(struct import_plan *p, const struct import_item *i,
     buf_auto struct buf fields = BUF_INIT;
     if (!message.n) return import_text(p, "HTTP status %d", answer->status);
     if (may_show(i, answer->status, message)) return import_text(p, "%.*s", STR_ARGS(message));
-    for (struct mp_iter it = mp_items(mp_path(status, "details.causes")); mp_iter_next(&it);) {
+    mp_each(it, mp_path(status, "details.causes")) {
         struct str field = mp_str(mp_get(it.value, "field"));
         if (field.n && !reveals_secret(i, field))
             buf_printf(&fields, "%s%.*s", fields.len ? ", " : " for ", STR_ARGS(field));

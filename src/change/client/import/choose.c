@@ -97,11 +97,10 @@ static void need_aggregated_roles(struct chooser *c, struct mp label_selector)
 /* An operator does not start without the CRDs that it watches, even if they have no objects. Its role names them. */
 static void need_for_role(struct chooser *c, const struct import_item *i)
 {
-    for (struct mp_iter rule = mp_items(mp_get(i->source, "rules")); mp_iter_next(&rule);)
-        for (struct mp_iter it = mp_items(mp_get(rule.value, "apiGroups")); mp_iter_next(&it);)
+    mp_each(rule, mp_get(i->source, "rules"))
+        mp_each(it, mp_get(rule.value, "apiGroups"))
             choose_linked(c, &c->crds_by_group, mp_str(it.value));
-    for (struct mp_iter it = mp_items(mp_path(i->source, "aggregationRule.clusterRoleSelectors"));
-         mp_iter_next(&it);)
+    mp_each(it, mp_path(i->source, "aggregationRule.clusterRoleSelectors"))
         need_aggregated_roles(c, it.value);
 }
 
@@ -129,7 +128,7 @@ static void need_referenced(struct chooser *c, struct mp value)
         mem_auto char *key = mem_printf("%.*s/%.*s", STR_ARGS(kind), STR_ARGS(name));
         choose_linked(c, &c->by_kind, str_of(key));
     }
-    for (struct mp_iter it = mp_items(value); mp_iter_next(&it);) need_referenced(c, it.value);
+    mp_each(it, value) need_referenced(c, it.value);
 }
 
 static void follow_needs(struct chooser *c, const struct import_item *i)
@@ -145,8 +144,7 @@ static void follow_needs(struct chooser *c, const struct import_item *i)
     if (import_is(i, TYPE_CRDS) && import_is_released(c->plan, i->source))
         choose_released_crd(c, str_of(i->name));
     if (import_is(i, "secrets") || import_is(i, "configmaps")) need_for_record(c, i);
-    for (struct mp_iter it = mp_items(mp_path(i->source, "metadata.ownerReferences"));
-         mp_iter_next(&it);) {
+    mp_each(it, mp_path(i->source, "metadata.ownerReferences")) {
         struct import_item *owner = import_find_owner(c->plan, it.value);
         if (owner && !import_is(owner, "nodes")) choose(c, owner);
     }
@@ -180,7 +178,7 @@ static bool serves_imported(const struct import_plan *p, const struct import_ite
             return true;
     if (!import_is(i, TYPE_CLUSTER_BINDINGS) && !import_is(i, TYPE_ROLE_BINDINGS))
         return import_is_wanted(import_history_owner(p, i));
-    for (struct mp_iter it = mp_items(mp_get(i->source, "subjects")); mp_iter_next(&it);)
+    mp_each(it, mp_get(i->source, "subjects"))
         if (is_imported_subject(p, i, it.value)) return true;
     return false;
 }

@@ -68,7 +68,7 @@ void helm_record_each_crd(struct mp object, void (*fn)(void *ctx, struct str nam
     buf_auto struct buf release = BUF_INIT;
     if (!helm_record_decode(object, mp_is(mp_get(object, "kind"), "Secret"), &release)) return;
     struct mp files = mp_path(mp_read_buf(&release), "chart.files");
-    for (struct mp_iter it = mp_items(files); mp_iter_next(&it);)
+    mp_each(it, files)
         if (str_starts(mp_str(mp_get(it.value, "name")), "crds/"))
             each_crd_of_file(mp_str(mp_get(it.value, "data")), fn, ctx);
 }

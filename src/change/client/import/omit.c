@@ -115,7 +115,7 @@ static const char *omit_secret(struct import_plan *p, const struct import_item *
     if (!import_is_token(i) || !manifest_is_token_name(str_of(i->name), name)) return NULL;
     const struct import_item *account = import_find(p, TYPE_ACCOUNTS, str_of(i->ns), name);
     if (!account) return NULL;
-    for (struct mp_iter it = mp_items(mp_get(account->source, "secrets")); mp_iter_next(&it);)
+    mp_each(it, mp_get(account->source, "secrets"))
         if (mp_is(mp_get(it.value, "name"), i->name)) return "tokens that the source generated";
     return NULL;
 }
@@ -153,7 +153,7 @@ static const char *omit_by_type(struct import_plan *p, const struct import_item 
 static bool belongs_to_pods(const struct import_item *i)
 {
     struct mp owners = mp_path(i->source, "metadata.ownerReferences");
-    for (struct mp_iter it = mp_items(owners); mp_iter_next(&it);)
+    mp_each(it, owners)
         if (!mp_is(mp_get(it.value, "kind"), "Pod")) return false;
     return owners.type == MP_ARRAY && owners.count;
 }

@@ -63,7 +63,7 @@ static bool is_storage_version(const struct import_plan *p, const struct api_typ
 {
     const struct import_item *crd = import_find(p, TYPE_CRDS, STR(""), str_of(t->key));
     if (!crd) return false;
-    for (struct mp_iter it = mp_items(mp_path(crd->source, "spec.versions")); mp_iter_next(&it);)
+    mp_each(it, mp_path(crd->source, "spec.versions"))
         if (mp_is(mp_get(it.value, "name"), version_name(t)))
             return mp_bool(mp_get(it.value, "storage"), false);
     return false;

@@ -65,7 +65,7 @@ static bool needs_status(const struct import_item *i, struct mp live)
     if (!i->type->is_custom || str_ends(str_of(i->type->api.group), ".k8s.io") ||
         mp_get(i->source, "status").type != MP_MAP)
         return false;
-    for (struct mp_iter it = mp_items(mp_path(live, "metadata.managedFields")); mp_iter_next(&it);)
+    mp_each(it, mp_path(live, "metadata.managedFields"))
         if (mp_is(mp_get(it.value, "subresource"), "status")) return false;
     return true;
 }
@@ -120,8 +120,7 @@ static int write_managers(struct transfer *t, struct import_item *i, struct sess
 
 static bool lacks_owner(const struct import_plan *p, const struct import_item *i)
 {
-    for (struct mp_iter it = mp_items(mp_path(i->source, "metadata.ownerReferences"));
-         mp_iter_next(&it);) {
+    mp_each(it, mp_path(i->source, "metadata.ownerReferences")) {
         const struct import_item *owner = import_find_owner(p, it.value);
         if (import_is_wanted(owner) && !owner->uid) return true;
     }
@@ -258,8 +257,7 @@ static int check_service(struct transfer *t, struct mp service, bool *is_ready, 
     if (!rc) rc = import_get(t->target, addresses_path.data, &addresses, err);
     *exists = own.status == 200;
     *is_ready = mp_is(mp_path(mp_read_buf(&own.packed), "spec.type"), "ExternalName");
-    for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&addresses.packed), "subsets"));
-         mp_iter_next(&it);)
+    mp_each(it, mp_get(mp_read_buf(&addresses.packed), "subsets"))
         *is_ready = *is_ready || mp_get(it.value, "addresses").count;
     return rc;
 }

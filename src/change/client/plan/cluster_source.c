@@ -184,8 +184,8 @@ static int cluster_discover(struct cluster_source *c, struct error *err)
         rc = session_fetch(c->session, SESSION_CALL(.path = "/api/v1", .warnings = &ignored), &core,
                            err);
     catalog_add(&c->catalog, mp_read_buf(&core.packed));
-    for (struct mp_iter group = mp_items(items); mp_iter_next(&group);)
-        for (struct mp_iter it = mp_items(mp_get(group.value, "versions")); mp_iter_next(&it);) {
+    mp_each(group, items)
+        mp_each(it, mp_get(group.value, "versions")) {
             mem_auto char *name =
                 mem_printf("%.*s/%.*s", STR_ARGS(mp_str(mp_path(group.value, "metadata.name"))),
                            STR_ARGS(mp_str(mp_get(it.value, "version"))));

@@ -71,7 +71,7 @@ static void release_addresses(struct buf *body)
     buf_auto struct buf before = *body;
     record_list_auto struct record_list ports = {0};
     struct mp service = mp_read_buf(&before), spec = mp_get(service, "spec");
-    for (struct mp_iter it = mp_items(mp_get(spec, "ports")); mp_iter_next(&it);)
+    mp_each(it, mp_get(spec, "ports"))
         record_list_add(&ports, FIELD_EDIT(NULL, it.value, FIELD_REMOVED("nodePort")));
     *body = BUF_INIT;
     record_write(

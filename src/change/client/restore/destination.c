@@ -30,7 +30,7 @@ struct mp destination_recording(const struct destination *d)
 
 bool destination_is_unobserved(const struct destination *d)
 {
-    for (struct mp_iter it = mp_items(mp_get(destination_recording(d), "gaps")); mp_iter_next(&it);)
+    mp_each(it, mp_get(destination_recording(d), "gaps"))
         if (!mp_i64(mp_get(it.value, "toMs"), 0) && !mp_get(it.value, "resources").count)
             return true;
     return false;

@@ -280,7 +280,7 @@ static bool is_wanted(const struct catalog *c, size_t i)
 
 static bool is_unrecorded(const struct restore_from *f, const struct api_type *t)
 {
-    for (struct mp_iter it = mp_items(mp_get(f->recording, "unrecorded")); mp_iter_next(&it);)
+    mp_each(it, mp_get(f->recording, "unrecorded"))
         if (mp_is(mp_get(it.value, "resource"), t->key)) return true;
     return find_gap_at(f->recording, t->key, f->time_ms).type != MP_END;
 }

@@ -24,7 +24,7 @@ static bool has_new_values(const struct restore_item *i)
     if (!secret_digest_is_in(data.raw) ||
         mp_same(mp_path(i->past, "metadata.uid"), mp_path(i->live, "metadata.uid")))
         return false;
-    for (struct mp_iter it = mp_items(data); mp_iter_next(&it);)
+    mp_each(it, data)
         if (mp_get_str(mp_get(i->live, "data"), it.key).type == MP_END) return false;
     return true;
 }

@@ -67,8 +67,7 @@ static bool put_recorded_write(struct past_cli *p, const struct undo_step *step,
     session_put_param(&path, "name", step->name);
     session_put_param(&path, "namespace", *step->ns ? step->ns : NULL);
     if (past_cli_ask(p, path.data, &answer, NULL)) return false;
-    for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&answer.packed), "items"));
-         mp_iter_next(&it);) {
+    mp_each(it, mp_get(mp_read_buf(&answer.packed), "items")) {
         struct mp type = mp_get(it.value, "change");
         bool is_deletion = mp_is(type, "DeletionRequested") || mp_is(type, "Deleted");
         bool is_last = step->action == UNDO_DELETE ? is_deletion

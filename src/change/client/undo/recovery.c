@@ -48,8 +48,8 @@ static bool names_object(struct mp item, const char *resource, const char *ns, c
 
 static bool has_undone_cause(struct mp causes, const struct undo_step *step)
 {
-    for (struct mp_iter cause = mp_items(causes); mp_iter_next(&cause);)
-        for (struct mp_iter it = mp_items(mp_get(step->planned, "revisions")); mp_iter_next(&it);)
+    mp_each(cause, causes)
+        mp_each(it, mp_get(step->planned, "revisions"))
             if (mp_same(it.value, mp_get(cause.value, "revision"))) return true;
     return false;
 }
@@ -165,8 +165,7 @@ static bool check_endpoints(struct awaited_object *awaited, struct past_cli *p)
 {
     session_answer_auto struct session_answer answer = {0};
     if (!fetch_as(awaited, p, kind_by_key(STR("endpoints")), &answer)) return false;
-    for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&answer.packed), "subsets"));
-         mp_iter_next(&it);)
+    mp_each(it, mp_get(mp_read_buf(&answer.packed), "subsets"))
         if (mp_get(it.value, "addresses").count) return true;
     buf_puts(&awaited->problem, "it has no ready endpoints");
     return true;
@@ -194,7 +193,7 @@ static bool check_state(struct awaited_object *awaited, struct past_cli *p)
  * state shows that the object works, only the symptoms from before the undo count. */
 void undo_recovery_read_diagnosis(struct awaited_object *awaited, struct mp diagnosis, bool works)
 {
-    for (struct mp_iter it = mp_items(mp_get(diagnosis, "items")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(diagnosis, "items")) {
         if (!is_ongoing(it.value) || mp_bool(mp_get(it.value, "minor"), false)) continue;
         mem_auto char *reason = mem_printf(" %.*s ", STR_ARGS(mp_str(mp_get(it.value, "reason"))));
         if (works && (!awaited->reasons.len || !strstr(awaited->reasons.data, reason))) continue;

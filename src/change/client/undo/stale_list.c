@@ -100,7 +100,7 @@ void stale_list_read(struct stale_list *l, struct past_cli *p, const struct undo
         l->incomplete = !stale_find(s, &c.source, &found) || c.failed;
         items = record_list_end(&found);
     }
-    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);)
+    mp_each(it, items)
         if (!renews || mp_is(mp_get(it.value, "resource"), "pods"))
             add_stale_object(l, s, it.value);
     if (l->count) qsort(l->items, l->count, sizeof *l->items, by_kind_and_name);

@@ -105,7 +105,7 @@ static void put_event(struct grid *g, struct mp item, const struct changes_style
 
 static void put_changers(struct grid *g, struct mp item, const struct changes_style *style)
 {
-    for (struct mp_iter it = mp_items(mp_path(item, "caller.changedBy")); mp_iter_next(&it);) {
+    mp_each(it, mp_path(item, "caller.changedBy")) {
         put_start(g, item, style);
         GRID_LAST(g, GRID_BOLD, "(changed by %.*s)", STR_ARGS(mp_str(it.value)));
     }
@@ -115,7 +115,7 @@ static void put_changers(struct grid *g, struct mp item, const struct changes_st
 static struct mp whole_value(struct mp item, const char *path)
 {
     const char *side = str_is(text_at(item, "change"), "Created") ? "new" : "old";
-    for (struct mp_iter it = mp_items(mp_get(item, "fields")); mp_iter_next(&it);)
+    mp_each(it, mp_get(item, "fields"))
         if (str_is(text_at(it.value, "path"), path)) return mp_get(it.value, side);
     return (struct mp){0};
 }
@@ -139,7 +139,7 @@ static void put_binding(struct grid *g, struct mp item, const struct changes_sty
                name = mp_str(whole_value(item, "roleRef.name"));
     mem_auto char *role = mem_printf("%.*s %.*s", STR_ARGS(kind), STR_ARGS(name));
     if (name.n) put_whole_field(g, item, style, "roleRef", role);
-    for (struct mp_iter it = mp_items(whole_value(item, "subjects")); mp_iter_next(&it);) {
+    mp_each(it, whole_value(item, "subjects")) {
         kind = text_at(it.value, "kind");
         name = text_at(it.value, "name");
         struct str ns = str_is(kind, "ServiceAccount") ? text_at(it.value, "namespace") : STR("");
@@ -160,7 +160,7 @@ static void put_item(struct grid *g, struct mp item, const struct changes_style 
         put_binding(g, item, style);
         return;
     }
-    for (struct mp_iter it = mp_items(fields); mp_iter_next(&it);) {
+    mp_each(it, fields) {
         put_start(g, item, style);
         field_put(g, text_at(item, "resource"), text_at(item, "name"), it.value, style->wide);
         grid_end_row(g);
@@ -228,7 +228,7 @@ void changes_put(struct grid *g, struct mp items, const struct changes_style *st
     struct lookup lookup_auto uids = {0};
     mem_auto struct listed_change *list = NULL;
     size_t count = 0, cap = 0;
-    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);) {
+    mp_each(it, items) {
         mem_grow(list, count, cap, 64);
         list[count++] =
             (struct listed_change){.item = it.value,
@@ -248,7 +248,7 @@ void changes_put(struct grid *g, struct mp items, const struct changes_style *st
 
 void chain_put(struct grid *g, struct mp chain, const struct time_zone *zone)
 {
-    for (struct mp_iter it = mp_items(chain); mp_iter_next(&it);) {
+    mp_each(it, chain) {
         buf_auto struct buf time = BUF_INIT, sentence = BUF_INIT;
         put_local_text(zone, text_at(it.value, "time"), &time);
         grid_cell(g, GRID_DIM, buf_str(&time));

@@ -60,7 +60,6 @@ void comparison_put(struct grid *g, struct mp items, const struct changes_style 
 {
     GRID_TITLES(g, style->namespaces ? "NAMESPACE" : NULL, "OBJECT", "FIELD", "CLUSTER", "VALUE",
                 "SINCE", "WHO");
-    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);)
-        for (struct mp_iter field = mp_items(mp_get(it.value, "fields")); mp_iter_next(&field);)
-            put_field_rows(g, it.value, field.value, style);
+    mp_each(it, items)
+        mp_each(field, mp_get(it.value, "fields")) put_field_rows(g, it.value, field.value, style);
 }

@@ -12,7 +12,7 @@ static struct mp unless_secret(const struct csv_row *row, struct mp value)
 
 static struct mp evidence_of_step(const struct csv_row *row, struct mp step)
 {
-    for (struct mp_iter it = mp_items(mp_get(row->document, "steps")); mp_iter_next(&it);)
+    mp_each(it, mp_get(row->document, "steps"))
         if (mp_same(mp_get(it.value, "step"), step)) return mp_get(it.value, "evidence");
     return (struct mp){0};
 }

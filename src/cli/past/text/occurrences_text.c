@@ -53,7 +53,7 @@ static struct found_object *gather_objects(struct arena *memory, struct mp items
 {
     struct found_object *first = NULL, **tail = &first;
     struct map by_key = {0};
-    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);) {
+    mp_each(it, items) {
         buf_auto struct buf key = BUF_INIT;
         put_object_key(it.value, &key);
         struct found_object *o = map_get(&by_key, key.data, key.len);

@@ -95,8 +95,7 @@ static void plan_put_counts(struct mp changes, struct buf *out)
              action;
          str_split(&rest, ' ', &action);) {
         unsigned count = 0;
-        for (struct mp_iter it = mp_items(changes); mp_iter_next(&it);)
-            count += str_eq(value_str(it.value, "action"), action);
+        mp_each(it, changes) count += str_eq(value_str(it.value, "action"), action);
         if (!count) continue;
         buf_printf(out, "%s%u %.*s", separator, count, STR_ARGS(action));
         separator = ", ";
@@ -120,14 +119,14 @@ void plan_put_report(struct mp report, bool as_markdown, struct buf *out)
         buf_puts(&verdict, "; there are more than this report lists");
     if (as_markdown) buf_printf(out, "### %s\n\n", verdict.data);
     plan_put_counts(mp_get(report, "changes"), out);
-    value_each(it, report, "consequences") plan_put_consequence(page, it.value);
+    mp_path_each(it, report, "consequences") plan_put_consequence(page, it.value);
     if (mp_get(report, "deleted").count) {
         buf_puts(out, "Deleted");
         plan_put_names(page, mp_get(report, "deleted"), ", ");
         buf_putc(out, '\n');
     }
     buf_puts(out, as_markdown ? "Not checked:\n\n" : "Not checked:\n");
-    value_each(it, report, "notChecked") {
+    mp_path_each(it, report, "notChecked") {
         buf_printf(out, "%s %.*s", as_markdown ? "-" : " ", STR_ARGS(value_str(it.value, "text")));
         plan_put_names(page, mp_get(it.value, "names"), "; ");
     }

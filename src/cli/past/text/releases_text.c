@@ -68,7 +68,7 @@ static void put_joint(struct release_summary *s)
 static void put_field_names(struct release_summary *s, struct mp change, bool metadata)
 {
     if (!changes_an_object(change) || is_creation(change) || is_deletion(change)) return;
-    for (struct mp_iter it = mp_items(mp_get(change, "fields")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(change, "fields")) {
         const struct difference d = {mp_str(mp_get(it.value, "path")), mp_get(it.value, "old"),
                                      mp_get(it.value, "new")};
         struct str name = field_name(d.path);

@@ -93,12 +93,12 @@ static void put_command(struct symptom_page *p, struct mp undo, const char *labe
         put_line(p, GRID_PLAIN, &text);
         return;
     }
-    for (struct mp_iter it = mp_items(mp_get(undo, "warnings")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(undo, "warnings")) {
         buf_printf(&text, "%*sWarning about the undo: %.*s", indent, "",
                    STR_ARGS(mp_str(it.value)));
         put_line(p, GRID_YELLOW, &text);
     }
-    for (struct mp_iter it = mp_items(mp_get(undo, "deletes")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(undo, "deletes")) {
         if (!text.len)
             buf_printf(&text, "%*sWarning: undoing it deletes", indent, "");
         else
@@ -178,7 +178,7 @@ static void put_other_changes(struct symptom_page *p, struct mp symptom, const c
         p->wide || is_unseen(symptom) ||
         (mp_get(symptom, "confidence").type != MP_STR && !mp_get(symptom, "likely").count);
     unsigned count = 0;
-    for (struct mp_iter it = mp_items(mp_get(symptom, key)); mp_iter_next(&it);) {
+    mp_each(it, mp_get(symptom, key)) {
         if (is_leading(it.value) || (++count > CHANGES_SHOWN && !in_full)) continue;
         if (count == 1) GRID_LAST(p->grid, GRID_PLAIN, "%s", title);
         buf_puts(&text, "  ");
@@ -223,7 +223,7 @@ static void put_log(struct symptom_page *p, struct mp pod)
     GRID_LAST(p->grid, GRID_PLAIN,
               "  last lines of container %.*s in %.*s:", STR_ARGS(mp_str(mp_get(pod, "container"))),
               STR_ARGS(mp_str(mp_get(pod, "name"))));
-    for (struct mp_iter it = mp_items(mp_get(pod, "log")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(pod, "log")) {
         bool repeats = false;
         for (struct mp_iter later = it; !p->wide && mp_iter_next(&later);)
             repeats |= str_eq(without_timestamp(later.value), without_timestamp(it.value));
@@ -249,8 +249,7 @@ static void put_symptom(struct symptom_page *p, struct mp symptom)
     }
     put_pods(symptom, &text);
     if (text.len) put_line(p, GRID_PLAIN, &text);
-    for (struct mp_iter it = mp_items(mp_get(symptom, "pods")); mp_iter_next(&it);)
-        put_log(p, it.value);
+    mp_each(it, mp_get(symptom, "pods")) put_log(p, it.value);
     struct str failure = mp_str(mp_get(symptom, "failure"));
     if (p->wide && failure.n)
         GRID_LAST(p->grid, GRID_DIM, "  class of failure: %.*s", STR_ARGS(failure));

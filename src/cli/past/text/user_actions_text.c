@@ -72,8 +72,7 @@ void accesses_put(struct mp answer, const struct user_actions_style *style, stru
 {
     grid_auto struct grid g = {0};
     put_titles(&g, style, false);
-    for (struct mp_iter it = mp_items(mp_get(answer, "items")); mp_iter_next(&it);)
-        put_user_action(&g, style, it.value, false);
+    mp_each(it, mp_get(answer, "items")) put_user_action(&g, style, it.value, false);
     grid_write(&g, style->colours, out);
 }
 
@@ -81,7 +80,7 @@ void accesses_put(struct mp answer, const struct user_actions_style *style, stru
 
 static bool any_has(struct mp list, const char *key, int64_t number)
 {
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
+    mp_each(it, list)
         if (mp_i64(mp_get(it.value, key), 0) == number) return true;
     return false;
 }
@@ -100,7 +99,7 @@ static void put_steps(struct mp answer, const struct user_actions_style *style, 
 {
     grid_auto struct grid g = {0};
     GRID_TITLES(&g, "STEP", "FROM", "REVISION", "TIME", "TIE", "EVIDENCE");
-    for (struct mp_iter it = mp_items(mp_get(answer, "steps")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(answer, "steps")) {
         struct mp step = it.value;
         if (!step_matters(answer, step)) continue;
         bool certain = mp_bool(mp_get(step, "certain"), false);
@@ -127,7 +126,7 @@ static void put_user_actions(struct mp answer, const struct user_actions_style *
     grid_auto struct grid g = {0};
     unsigned count = 0;
     put_titles(&g, style, true);
-    for (struct mp_iter it = mp_items(mp_get(answer, "items")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(answer, "items")) {
         if (mp_bool(mp_get(it.value, "certain"), false) != certain) continue;
         put_user_action(&g, style, it.value, true);
         count++;

@@ -74,7 +74,6 @@ void undo_print_command(const char *purpose, struct mp words)
 {
     buf_auto struct buf line = BUF_INIT;
     printable_put_command(&line, "%s past undo", cli_program);
-    for (struct mp_iter it = mp_items(words); mp_iter_next(&it);)
-        printable_put_command(&line, " %.*s", STR_ARGS(it.value.s));
+    mp_each(it, words) printable_put_command(&line, " %.*s", STR_ARGS(it.value.s));
     printf("%s:\n  %s\n", purpose, line.data);
 }

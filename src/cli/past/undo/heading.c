@@ -72,9 +72,9 @@ static void put_authors(struct mp plan, struct buf *out)
     struct map names = {0};
     struct arena *memory = arena_new();
     bool accounts = false, is_unknown = false;
-    for (struct mp_iter item = mp_items(mp_get(plan, "items")); mp_iter_next(&item);) {
+    mp_each(item, mp_get(plan, "items")) {
         if (mp_bool(mp_get(item.value, "followed"), false)) continue;
-        for (struct mp_iter it = mp_items(mp_get(item.value, "authors")); mp_iter_next(&it);) {
+        mp_each(it, mp_get(item.value, "authors")) {
             buf_auto struct buf name = BUF_INIT;
             /* In a recording, one person's changes can differ in their certainty. */
             struct str user = mp_str(mp_get(it.value, "who")),

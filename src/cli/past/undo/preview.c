@@ -63,7 +63,7 @@ static void begin_row(const struct step_rows *r)
 {
     buf_auto struct buf name = BUF_INIT, authors = BUF_INIT;
     put_object_name(r->step->planned, &name);
-    for (struct mp_iter it = mp_items(mp_get(r->step->planned, "authors")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(r->step->planned, "authors")) {
         if (authors.len) buf_putc(&authors, ',');
         who_put(it.value, r->style->wide, &authors);
     }
@@ -170,7 +170,7 @@ static void put_left_out(const struct undo_step *step, const struct undo_style *
         printable_put(str_of(step->reason), out);
         buf_putc(out, '\n');
     }
-    for (struct mp_iter it = mp_items(mp_get(step->planned, "stays")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(step->planned, "stays")) {
         if (!undo_stay_is_conflict(it.value)) continue;
         buf_puts(out, "  ");
         put_name(step, style, out);
@@ -217,8 +217,7 @@ void undo_put_preview(const struct undo_steps *s, const struct undo_style *style
     put_warnings(s, style, out);
     for (const struct undo_step *i = s->items; i < s->items + s->count; i++)
         if (i->conflict && i->action != UNDO_NONE) put_consequence(str_of(i->conflict), out);
-    for (struct mp_iter it = mp_items(s->warnings); mp_iter_next(&it);)
-        put_consequence(mp_str(it.value), out);
+    mp_each(it, s->warnings) put_consequence(mp_str(it.value), out);
 }
 
 void undo_put_result(const struct undo_step *step, const struct undo_style *style, struct buf *out)
@@ -252,7 +251,7 @@ static void add_item(const struct undo_step *step, struct record_list *items)
     record_list_auto struct record_list stays = {0};
     struct mp planned = step->planned;
     undo_step_fields(step, add_field, &l);
-    for (struct mp_iter it = mp_items(mp_get(planned, "stays")); mp_iter_next(&it);)
+    mp_each(it, mp_get(planned, "stays"))
         if (undo_stay_is_conflict(it.value)) record_list_add(&stays, FIELD_VALUE(NULL, it.value));
     record_list_add(
         items,

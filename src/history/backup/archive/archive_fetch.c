@@ -196,8 +196,7 @@ static int fetch_add_keys(struct archive *a, const struct archived_backup *b,
                  ? key_bundles_get(a, b->name.text, &bundles, &out->damaged_bundles, err)
                  : E_DENIED;
     if (rc) return rc == E_DENIED || rc == E_NOTFOUND || rc == E_UNREADABLE ? 0 : rc;
-    for (struct mp_iter it = mp_items(mp_read_buf(&bundles)); mp_iter_next(&it);)
-        record_list_add(all, FIELD_VALUE(NULL, it.value));
+    mp_each(it, mp_read_buf(&bundles)) record_list_add(all, FIELD_VALUE(NULL, it.value));
     return 0;
 }
 

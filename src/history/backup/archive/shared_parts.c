@@ -57,7 +57,7 @@ int shared_parts_parse(struct str list, struct shared_parts *out, struct error *
     const struct mp root = mp_valid(list.p, list.n) ? mp_read(list.p, list.n) : (struct mp){0};
     uint64_t last = 0;
     out->count = 0;
-    for (struct mp_iter it = mp_items(root); mp_iter_next(&it);) {
+    mp_each(it, root) {
         struct shared_part part = {0};
         if (record_read(&part_layout, it.value, &part, NULL) || part.first <= last ||
             part.last < part.first || strchr(part.file, '/'))

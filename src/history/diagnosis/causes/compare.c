@@ -252,7 +252,7 @@ void compare_admission(struct analysis *a, uint64_t good)
             struct mp rule = object_field(o, "spec");
             bool named = text_names(s->message, t->name) ||
                          text_names(s->message, mp_str(mp_get(rule, "policyName")));
-            for (struct mp_iter it = mp_items(object_field(o, "webhooks")); mp_iter_next(&it);)
+            mp_each(it, object_field(o, "webhooks"))
                 if (text_names(s->message, mp_str(mp_get(it.value, "name")))) {
                     named = true;
                     rule = it.value;

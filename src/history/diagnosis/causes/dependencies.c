@@ -218,8 +218,7 @@ static void follow_services(struct analysis *a, struct pod_run good, uint64_t si
         if (!fine) continue;
         unsigned known = services.count;
         compare_service(&(struct comparison){a, link, .good = since}, t);
-        window_each_server(server, w, t, a->onset)
-        {
+        window_each_server(server, w, t, a->onset) {
             compare_workload(a, server->workload, since, link);
             follow_access(a, server->workload, good);
             if (mp_is(object_field(service, "spec.internalTrafficPolicy"), "Local"))
@@ -275,8 +274,8 @@ static bool directory_contains(struct str outer, struct str inner)
 
 static bool pods_share_volume(const struct object *one, const struct object *other)
 {
-    value_each(a, object_root(one), "spec.volumes")
-        value_each(b, object_root(other), "spec.volumes") {
+    mp_path_each(a, object_root(one), "spec.volumes")
+        mp_path_each(b, object_root(other), "spec.volumes") {
             struct str x = value_str(a.value, "hostPath.path"),
                        y = value_str(b.value, "hostPath.path");
             struct str claim = value_str(a.value, "persistentVolumeClaim.claimName");

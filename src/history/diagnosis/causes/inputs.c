@@ -212,7 +212,7 @@ static fact_set examine_config(const struct comparison *c, const struct changed_
     if ((!appears && !text_has(f->path, "data|Data|(deleted)")) || str_starts(f->path, "metadata"))
         return 0;
     if (p->failing && s->reason == SYMPTOM_IMAGE) {
-        value_each(it, p->pod, "spec.imagePullSecrets")
+        mp_path_each(it, p->pod, "spec.imagePullSecrets")
             if (t->kind == kind_secret && str_eq(value_str(it.value, "name"), t->name))
                 return FACT_FITS;
         return 0;

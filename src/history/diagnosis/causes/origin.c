@@ -22,8 +22,7 @@ static void put_new_keys(void *out, const struct difference *d)
     if (str_starts(d->path, "metadata.annotations") || str_starts(d->path, "metadata.labels"))
         buf_printf(out, "%.*s ", STR_ARGS(text_after(d->path, "[\"")));
     if (!str_is(d->path, "metadata.annotations")) return;
-    for (struct mp_iter it = mp_items(d->after); mp_iter_next(&it);)
-        buf_printf(out, "%.*s ", STR_ARGS(it.key));
+    mp_each(it, d->after) buf_printf(out, "%.*s ", STR_ARGS(it.key));
 }
 
 /* Returns whether the change set a label or annotation with the program's name in it, such as `downscaler/uptime`. */

@@ -151,7 +151,7 @@ static void put_plain_line(struct str line, struct buf *out)
         return;
     }
     for (int is_rest = 0; is_rest < 2; is_rest++)
-        for (struct mp_iter it = mp_items(mp_read_buf(&record)); mp_iter_next(&it);) {
+        mp_each(it, mp_read_buf(&record)) {
             if (text_has(it.key, "level|severity") == is_rest) continue;
             if (str_starts(it.key, "err") && (mp_str(it.value).n || it.value.type == MP_MAP))
                 buf_puts(&values, "error ");

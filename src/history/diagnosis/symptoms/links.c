@@ -102,12 +102,12 @@ static void link_check_autoscaler(struct link_search *s, struct mp spec)
     if (!target || !kind_is_workload(t->kind) || window_first(s->window, kind_limitrange, t->ns))
         return;
     struct mp pod = object_pod_template(target);
-    value_each(metric, spec, "metrics") {
+    mp_path_each(metric, spec, "metrics") {
         struct str resource = value_str(metric.value, "resource.name");
         if (!value_int(metric.value, "resource.target.averageUtilization", 0) ||
             mp_path(pod, "spec.resources").count)
             continue;
-        value_each(it, pod, "spec.containers")
+        mp_path_each(it, pod, "spec.containers")
             if (!mp_get_str(mp_path(it.value, "resources.requests"), resource).type &&
                 !mp_get_str(mp_path(it.value, "resources.limits"), resource).type)
                 link_fails(
@@ -165,13 +165,13 @@ static void link_route_fails(struct link_search *s, const char *text, struct tim
 
 static void link_check_gateway_api(struct link_search *s, struct mp spec)
 {
-    value_each(listener, spec, "listeners")
-        value_each(it, listener.value, "tls.certificateRefs") {
+    mp_path_each(listener, spec, "listeners")
+        mp_path_each(it, listener.value, "tls.certificateRefs") {
             struct timeline *t = link_resolve(s, kind_secret, "Secret", it.value);
             link_require(s, t, t && !t->first);
         }
-    value_each(rule, spec, "rules")
-        value_each(it, rule.value, "backendRefs") {
+    mp_path_each(rule, spec, "rules")
+        mp_path_each(it, rule.value, "backendRefs") {
             struct timeline *t = value_int(it.value, "weight", 1)
                                      ? link_resolve(s, kind_service, "Service", it.value)
                                      : NULL;
@@ -179,12 +179,12 @@ static void link_check_gateway_api(struct link_search *s, struct mp spec)
                 link_route_fails(s, "cannot use its backend", t,
                                  backend_check(&s->lookup, s->subject->ns, it.value));
         }
-    value_each(it, spec, "parentRefs") {
+    mp_path_each(it, spec, "parentRefs") {
         struct timeline *t = link_resolve(s, gateway_kind(GATEWAY_GATEWAY), "Gateway", it.value);
         struct gateway_listener listeners[GATEWAY_LISTENERS_MAX];
         struct gateway_fault fault;
         unsigned count = 0;
-        value_each(l, object_root(link_require(s, t, false)), "spec.listeners")
+        mp_path_each(l, object_root(link_require(s, t, false)), "spec.listeners")
             if (count < COUNT_OF(listeners))
                 listeners[count++] = (struct gateway_listener){
                     value_str(l.value, "name"), value_str(l.value, "hostname"),
@@ -208,7 +208,7 @@ static void link_check_all(struct link_search *s)
     link_check_server(
         s, mp_path(spec, kind == kind_crd ? "conversion.webhook.clientConfig.service" : "service"),
         false);
-    value_each(it, body, "webhooks")
+    mp_path_each(it, body, "webhooks")
         link_check_server(s, mp_path(it.value, "clientConfig.service"),
                           mp_is(mp_get(it.value, "failurePolicy"), "Ignore"));
 }

@@ -24,7 +24,7 @@ static bool block_holds(struct mp block, struct endpoint e)
         e.workload && e.workload->first_pod ? e.workload->first_pod->present : NULL;
     struct ip ip;
     if (!pod || !ip_parse(mp_str(status_path(pod->status, "podIP")), &ip)) return true;
-    value_each(it, block, "except")
+    mp_path_each(it, block, "except")
         if (range_holds(it.value, ip)) return false;
     return range_holds(mp_get(block, "cidr"), ip);
 }
@@ -45,7 +45,7 @@ static bool peer_matches(struct window *w, struct mp peer, struct str policy_ns,
 /* Returns whether the rule's ports include one to which these ports of a Service send requests. */
 static bool ports_match(struct mp ports, struct mp service_ports, struct mp server)
 {
-    for (struct mp_iter own = mp_items(service_ports); mp_iter_next(&own);) {
+    mp_each(own, service_ports) {
         struct mp target = mp_get(own.value, "targetPort"), name = target;
         pod_each_port(p, server) {
             if (!port_is_target(p.value, target)) continue;
@@ -53,7 +53,7 @@ static bool ports_match(struct mp ports, struct mp service_ports, struct mp serv
             target = mp_get(p.value, "containerPort");
         }
         int64_t number = mp_i64(target, value_int(own.value, "port", 0));
-        for (struct mp_iter it = mp_items(ports); mp_iter_next(&it);) {
+        mp_each(it, ports) {
             struct mp port = mp_get(it.value, "port");
             int64_t first = mp_i64(port, -1), last = value_int(it.value, "endPort", first);
             struct str protocol = value_str(it.value, "protocol"),
@@ -77,7 +77,7 @@ static bool side_allows(struct window *w, bool inward, struct endpoint own, stru
             (pods.type == MP_MAP && !selector_selects(pods, own.pod)))
             continue;
         isolated = true;
-        value_each(it, spec, inward ? "ingress" : "egress") {
+        mp_path_each(it, spec, inward ? "ingress" : "egress") {
             struct mp peers = mp_get(it.value, inward ? "from" : "to");
             bool admits = peers.type != MP_ARRAY || !peers.count;
             for (struct mp_iter p = mp_items(peers); !admits && mp_iter_next(&p);)
@@ -102,8 +102,7 @@ static int can_reach_ports(struct window *w, struct endpoint client, struct time
 {
     const struct object *service = timeline_at(w, t, revision);
     int result = -1;
-    window_each_server(s, w, t, revision)
-    {
+    window_each_server(s, w, t, revision) {
         const struct endpoint server = {s->pod, t->ns, s->workload};
         if (policies_allow(w, client, server,
                            ports.count ? ports : object_field(service, "spec.ports"), revision))
@@ -215,14 +214,14 @@ static int can_use(struct window *w, struct endpoint client, struct str text, st
     bool is_headless = mp_is(object_field(service, "spec.clusterIP"), "None"), is_found = false;
     int result = NO_PORT;
     for (int level = STRICT; level < LEVELS && !is_found; level++) {
-        value_each(it, object_root(old), "spec.ports") {
+        mp_path_each(it, object_root(old), "spec.ports") {
             if (level != EARLIER && !text_names_port(text, t->name, it.value, level == STRICT))
                 continue;
             if (is_headless || service_has_port(service, value_int(it.value, "port", 0))) continue;
             if (level == STRICT) return NO_PORT;
             is_found = true;
         }
-        value_each(it, object_root(service), "spec.ports") {
+        mp_path_each(it, object_root(service), "spec.ports") {
             if (level == EARLIER ? !service_has_port(old, value_int(it.value, "port", 0))
                                  : !text_names_port(text, t->name, it.value, level == STRICT))
                 continue;
@@ -351,8 +350,7 @@ void compare_clients(struct symptoms *all, struct timeline *service)
     window_each(t, w, kind_ingress, service->ns)
         applies[AUDIENCE_PROXIES] |=
             text_names(timeline_field(w, t, PAIR_AFTER, "spec").raw, service->name);
-    window_each_server(server, w, service, PAIR_AFTER)
-    {
+    window_each_server(server, w, service, PAIR_AFTER) {
         struct timeline *t = server->workload;
         if (!t->first) continue;
         timelines_add(&s.affected, t);

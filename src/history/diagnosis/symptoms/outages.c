@@ -9,8 +9,8 @@
 enum { STEP_MS = SECOND_MS, TRACED_MAX = 16 };
 
 #define endpoints_each_address(it, body)                                                           \
-    value_each(subset, doc_root(body), "subsets")                                                  \
-        value_each(it, subset.value, "addresses")
+    mp_path_each(subset, doc_root(body), "subsets")                                                \
+        mp_path_each(it, subset.value, "addresses")
 
 int64_t endpoints_count_ready(const struct doc *endpoints)
 {

@@ -172,7 +172,7 @@ static void add_reported_message(struct symptom *s)
 static int64_t first_probe_ms(const struct object *pod)
 {
     int64_t longest = 0;
-    value_each(it, object_root(pod), "spec.containers") {
+    mp_path_each(it, object_root(pod), "spec.containers") {
         int64_t delay = value_int(it.value, "readinessProbe.initialDelaySeconds", 0);
         if (delay > longest) longest = delay;
     }
@@ -251,7 +251,7 @@ static bool may_have_failed(const struct timeline *t)
         if (e->type != EVENT_STATUS) continue;
         if (text_has(doc_root(e->status).raw, "terminated|DisruptionTarget")) return true;
         if (!doc_condition_is_true(e->status, "Ready")) return true;
-        value_each(it, doc_root(e->status), "containerStatuses")
+        mp_path_each(it, doc_root(e->status), "containerStatuses")
             if (value_int(it.value, "restartCount", 0)) return true;
     }
     return false;

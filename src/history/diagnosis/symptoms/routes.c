@@ -25,7 +25,7 @@ static bool value_is_kept(struct mp before, struct mp after)
 {
     if (before.type != MP_MAP && before.type != MP_ARRAY)
         return before.type == MP_END || mp_same(before, after);
-    for (struct mp_iter it = mp_items(before); mp_iter_next(&it);) {
+    mp_each(it, before) {
         bool kept =
             it.map && (value_is_kept(it.value, mp_get_str(after, it.key)) ||
                        (str_is(it.key, "name") && mp_get(before, "targetPort").type != MP_END));
@@ -56,7 +56,7 @@ static bool check_fields(struct symptoms *all, struct timeline *t, uint64_t befo
 /* Returns whether the Service sends this port to one that the pod does not declare, although it declares others. */
 static bool misses_port(const struct object *service, struct mp pod, struct mp number)
 {
-    value_each(it, object_root(service), "spec.ports") {
+    mp_path_each(it, object_root(service), "spec.ports") {
         struct mp target = mp_get(it.value, "targetPort");
         bool declares = target.type == MP_STR, found = !mp_same(number, mp_get(it.value, "port"));
         pod_each_port(p, pod) {
@@ -78,13 +78,12 @@ static bool check_service(struct symptoms *all, struct timeline *t, uint64_t bef
                     object_field(new, "spec.selector").type == MP_MAP;
     if (!old || !new) return false;
     selected |= window_servers(w, t, before) != NULL;
-    window_each_server(server, w, t, after)
-    {
+    window_each_server(server, w, t, after) {
         struct timeline *workload = server->workload;
         struct mp pod = server->pod, earlier = timeline_pod_shape(w, workload, before);
         if (selected && !service_selects(old, earlier)) joined = workload;
         timelines_add(&out->affected, workload);
-        value_each(it, object_root(old), "spec.ports") {
+        mp_path_each(it, object_root(old), "spec.ports") {
             struct mp number = mp_get(it.value, "port");
             if (!selected || !misses_port(new, pod, number)) continue;
             /* A pod that lacks a named port is no endpoint, so its joining takes nothing away. */
@@ -118,7 +117,7 @@ static const char *certificate_flaw(struct window *w, const struct object *secre
         pki_check_pair(buf_str(certificate), buf_str(&key), NULL))
         return "it has no certificate with its key";
     if (pki_expires(buf_str(certificate)) * SECOND_MS < ms) return "its certificate has expired";
-    for (struct mp_iter it = mp_items(hosts); mp_iter_next(&it);)
+    mp_each(it, hosts)
         if (!pki_is_for_host(buf_str(certificate), mp_str(it.value)))
             return "its certificate is for other hosts";
     return NULL;
@@ -166,7 +165,7 @@ static bool check_workload(struct symptoms *all, struct timeline *t, uint64_t be
 static bool backend_is_usable(const struct object *service, struct mp port)
 {
     struct mp name = mp_get(port, "name");
-    value_each(it, object_root(service), "spec.ports") {
+    mp_path_each(it, object_root(service), "spec.ports") {
         if (mp_same(mp_get(it.value, "port"), mp_get(port, "number"))) return true;
         if (name.type == MP_STR && mp_same(mp_get(it.value, "name"), name)) return true;
     }
@@ -245,10 +244,9 @@ void compare_routes(struct symptoms *all, struct timeline *t)
     if (str_is(str_of(t->kind->group), "gateway.networking.k8s.io")) check = check_fields;
     if (check && check(all, t, PAIR_BEFORE, PAIR_AFTER, &s)) symptoms_add(all, &s);
     if (t->kind != kind_service || t->first) return;
-    window_each_server(server, all->window, t, PAIR_AFTER) value_each(
-        it, object_root(t->present),
-        "spec.ports") if (!s.text &&
-                          misses_port(t->present, server->pod, mp_get(it.value, "port")) &&
-                          route_fails(&s, true, "sends a port to one that its pods do not declare"))
-        symptoms_add(all, &s);
+    window_each_server(server, all->window, t, PAIR_AFTER)
+        mp_path_each(it, object_root(t->present), "spec.ports")
+            if (!s.text && misses_port(t->present, server->pod, mp_get(it.value, "port")) &&
+                route_fails(&s, true, "sends a port to one that its pods do not declare"))
+                symptoms_add(all, &s);
 }

@@ -47,8 +47,7 @@ static void judge_runs(struct pod_run *runs)
 
 static bool has_stopped_container(const struct object *pod)
 {
-    for (struct mp_iter it = mp_items(status_path(pod->status, "containerStatuses"));
-         mp_iter_next(&it);)
+    mp_each(it, status_path(pod->status, "containerStatuses"))
         if (mp_path(it.value, "state.running").type != MP_MAP &&
             text_has(it.value.raw, "terminated"))
             return true;
@@ -58,8 +57,7 @@ static bool has_stopped_container(const struct object *pod)
 /* A busy node reports an exit late, so the container's own times tell whether it exited at once. */
 static bool exited_at_once(const struct object *pod)
 {
-    for (struct mp_iter it = mp_items(status_path(pod->status, "containerStatuses"));
-         mp_iter_next(&it);) {
+    mp_each(it, status_path(pod->status, "containerStatuses")) {
         struct mp end = mp_path(it.value, "state.terminated");
         int64_t from_us, to_us;
         if (end.type != MP_MAP) end = mp_path(it.value, "lastState.terminated");

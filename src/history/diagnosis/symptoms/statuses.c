@@ -165,7 +165,7 @@ void find_bad_statuses(struct symptoms *all, struct timeline *t)
     if (c) {
         const struct object *o = timeline_at(w, t, w->end.revision);
         buf_auto struct buf names = BUF_INIT;
-        value_each(it, object_root(o), "metadata.finalizers")
+        mp_path_each(it, object_root(o), "metadata.finalizers")
             buf_printf(&names, "%s%.*s", names.len ? ", " : "it waits for the finalizers ",
                        STR_ARGS(mp_str(it.value)));
         s.message = str_of(arena_text(w->arena, buf_str(&names)));

@@ -143,8 +143,8 @@ void compare_permissions(struct symptoms *all, struct timeline *workload, struct
 struct symptom *symptoms_add(struct symptoms *all, const struct symptom *observation);
 
 #define pod_each_port(it, pod)                                                                     \
-    value_each(container, pod, "spec.containers")                                                  \
-        value_each(it, container.value, "ports")
+    mp_path_each(container, pod, "spec.containers")                                                \
+        mp_path_each(it, container.value, "ports")
 /* Returns whether the `targetPort` of a Service refers to this port of a container. */
 static inline bool port_is_target(struct mp port, struct mp target)
 {

@@ -42,7 +42,7 @@ static struct mp referenced_data(struct environment *e, struct mp map, const cha
 static void environment_add_container(struct environment *e, struct mp container)
 {
     e->container = value_str(container, "name");
-    value_each(from, container, "envFrom") {
+    mp_path_each(from, container, "envFrom") {
         struct pod_variable v = {.is_imported = true};
         struct mp data = referenced_data(e, from.value, "configMapRef", "secretRef", &v);
         struct str prefix = value_str(from.value, "prefix");
@@ -55,7 +55,7 @@ static void environment_add_container(struct environment *e, struct mp container
             variable_set(e, v);
         }
     }
-    value_each(it, container, "env") {
+    mp_path_each(it, container, "env") {
         struct pod_variable v = {value_str(it.value, "name"),
                                  .value = value_str(it.value, "value")};
         struct mp from = mp_get(it.value, "valueFrom");

@@ -145,7 +145,7 @@ struct timeline *pod_node(struct window *w, const struct object *pod)
 bool pod_fits_node(struct mp pod, const struct object *node, bool is_new)
 {
     if (!node || (is_new && mp_bool(object_field(node, "spec.unschedulable"), false))) return false;
-    value_each(it, object_root(node), "spec.taints") {
+    mp_path_each(it, object_root(node), "spec.taints") {
         struct str effect = value_str(it.value, "effect");
         if ((str_is(effect, "NoExecute") || (is_new && str_is(effect, "NoSchedule"))) &&
             !str_starts(value_str(it.value, "key"), "node.kubernetes.io/") &&
@@ -160,14 +160,14 @@ bool service_selects(const struct object *service, struct mp pod)
 {
     struct mp selector = object_field(service, "spec.selector"),
               labels = mp_path(pod, "metadata.labels");
-    for (struct mp_iter it = mp_items(selector); mp_iter_next(&it);)
+    mp_each(it, selector)
         if (!mp_same(it.value, mp_get_str(labels, it.key))) return false;
     return selector.type == MP_MAP && selector.count;
 }
 
 bool service_has_port(const struct object *service, int64_t port)
 {
-    value_each(it, object_root(service), "spec.ports")
+    mp_path_each(it, object_root(service), "spec.ports")
         if (value_int(it.value, "port", 0) == port) return true;
     return mp_is(object_field(service, "spec.type"), "ExternalName");
 }
@@ -252,9 +252,9 @@ const struct server *window_servers(struct window *w, struct timeline *service, 
             if (service_selects(o, pod)) fewest = reversed = server_new(w, t, pod, reversed);
     } else if (servers_labeled(w, service->ns, revision, is_indexed, service, pod)->count == 1)
         window_each_workload(t, pod, w, service->ns, revision)
-            value_each(it, pod, "metadata.labels")
+            mp_path_each(it, pod, "metadata.labels")
                 servers_labeled(w, service->ns, revision, it, t, pod);
-    value_each(it, object_root(w->describer ? NULL : o), "spec.selector") {
+    mp_path_each(it, object_root(w->describer ? NULL : o), "spec.selector") {
         const struct server *list = servers_labeled(w, service->ns, revision, it, NULL, pod);
         if (!list) return NULL;
         if (!fewest || list->count < fewest->count) fewest = list;

@@ -16,8 +16,6 @@ static inline int64_t value_int(struct mp value, const char *path, int64_t other
 {
     return mp_i64(mp_path(value, path), otherwise);
 }
-#define value_each(it, value, path)                                                                \
-    for (struct mp_iter it = mp_items(mp_path((value), (path))); mp_iter_next(&it);)
 
 static inline struct mp object_root(const struct object *o)
 {
@@ -60,7 +58,7 @@ struct mp timeline_pod_shape(struct window *w, struct timeline *t, uint64_t revi
 int64_t object_wanted_pods(const struct object *o);
 #define pod_each_container(c, pod)                                                                 \
     for (int is_main = 0; is_main < 2; is_main++)                                                  \
-        value_each(c, pod, is_main ? "spec.containers" : "spec.initContainers")
+        mp_path_each(c, pod, is_main ? "spec.containers" : "spec.initContainers")
 struct str pod_account(struct mp pod);
 /* Returns the node that the pod is bound to, or NULL. */
 struct timeline *pod_node(struct window *w, const struct object *pod);

@@ -28,7 +28,7 @@ void event_backdate_first_sight(struct past_event *past)
     since_s = later_time(since_s, doc_path(e->body, "series.lastObservedTime"));
     since_s = later_time(since_s, mp_get(doc_path(e->body, "metadata.annotations"),
                                          "endpoints.kubernetes.io/last-change-trigger-time"));
-    value_each(it, doc_root(e->status), "conditions")
+    mp_path_each(it, doc_root(e->status), "conditions")
         since_s = later_time(since_s, mp_get(it.value, "lastTransitionTime"));
     if (since_s > 0 && since_s < past->time_ms / SECOND_MS) past->time_ms = since_s * SECOND_MS;
 }

@@ -30,10 +30,10 @@ void pod_put_text(struct window *w, struct mp pod, struct str ns, uint64_t revis
 {
     struct timelines configs = {0};
     pod_each_container(c, pod) {
-        for (struct mp_iter it = mp_items(c.value); mp_iter_next(&it);)
+        mp_each(it, c.value)
             if (text_has(it.key, "command|args|Probe|lifecycle|workingDir"))
                 value_put_text(it.value, out);
-        value_each(it, c.value, "env") value_put_text(mp_get(it.value, "value"), out);
+        mp_path_each(it, c.value, "env") value_put_text(mp_get(it.value, "value"), out);
     }
     pod_add_configs(w, pod, ns, &configs);
     for (unsigned i = 0; i < configs.count && out->len < TEXT_MAX; i++) {
@@ -41,7 +41,7 @@ void pod_put_text(struct window *w, struct mp pod, struct str ns, uint64_t revis
         if (configs.items[i]->kind != kind_secret) {
             value_put_text(object_field(o, "data"), out);
         } else if (with_secrets) {
-            value_each(it, object_contents(w, o), "data") {
+            mp_path_each(it, object_contents(w, o), "data") {
                 /* A value that cannot be decoded names no other object. */
                 if (base64_decode(mp_str(it.value), out)) buf_putc(out, '\n');
             }
@@ -144,7 +144,7 @@ static void add_references(struct window *w, struct mp value, struct str hint, s
         window_load(w, ns);
     }
     struct str own_hint = kind.n ? kind : hint;
-    for (struct mp_iter it = mp_items(value); mp_iter_next(&it);) {
+    mp_each(it, value) {
         bool is_name = !it.map || str_is(it.key, "name");
         if (!it.map || !text_has(it.key, "metadata|elector|Labels"))
             add_references(w, it.value, is_name ? own_hint : it.key, ns, out);
@@ -190,9 +190,9 @@ struct key_search {
 static void add_mounted_use(struct key_search *s, struct mp source)
 {
     struct str file = mp_get(source, "items").count ? (struct str){0} : s->key;
-    value_each(it, source, "items")
+    mp_path_each(it, source, "items")
         if (has_text(it.value, "key", s->key)) file = value_str(it.value, "path");
-    value_each(it, s->container, "volumeMounts") {
+    mp_path_each(it, s->container, "volumeMounts") {
         struct str part = value_str(it.value, "subPath"), path = value_str(it.value, "mountPath");
         bool has_key = !s->key.n || (file.n && (!part.n || str_eq(part, file)));
         if (!has_key || !mp_same(mp_get(it.value, "name"), mp_get(s->volume, "name"))) continue;
@@ -225,7 +225,7 @@ struct key_use pod_key_use(struct mp pod, struct str text, const struct timeline
     pod_each_container(c, pod) {
         s.container = c.value;
         references_in_container(c.value, add_key_use, &s);
-        value_each(it, pod, "spec.volumes") {
+        mp_path_each(it, pod, "spec.volumes") {
             s.volume = it.value;
             references_in_volume(it.value, add_key_use, &s);
         }

@@ -65,7 +65,7 @@ struct str message_of(struct mp map)
 
 void value_put_text(struct mp value, struct buf *out)
 {
-    for (struct mp_iter it = mp_items(value); mp_iter_next(&it);) value_put_text(it.value, out);
+    mp_each(it, value) value_put_text(it.value, out);
     if (value.type == MP_STR) buf_printf(out, "%.*s\n", STR_ARGS(value.s));
     if (value.type == MP_INT) buf_printf(out, "%" PRId64 "\n", value.i);
 }

@@ -224,7 +224,7 @@ static struct str reason_for_waiting(const struct object *pod)
     struct str text = mp_str(status_value(pod->status, message));
     if (!pod->node) return text.n ? text : STR("no scheduler has reported on it");
     for (size_t i = 0; i < COUNT_OF(lists); i++)
-        for (struct mp_iter it = mp_items(status_path(pod->status, lists[i])); mp_iter_next(&it);) {
+        mp_each(it, status_path(pod->status, lists[i])) {
             text = mp_str(status_value(pod->status, mp_path(it.value, "state.waiting.message")));
             if (text.n) return text;
         }

@@ -149,9 +149,8 @@ static void hold_describe_pod(struct hold *hold, const struct object *pod, struc
 static void list_extended_resources(struct mp spec, struct map *names)
 {
     for (size_t i = 0; i < COUNT_OF(container_lists); i++)
-        for (struct mp_iter c = mp_items(mp_get(spec, container_lists[i])); mp_iter_next(&c);)
-            for (struct mp_iter it = mp_items(mp_path(c.value, "resources.limits"));
-                 mp_iter_next(&it);)
+        mp_each(c, mp_get(spec, container_lists[i]))
+            mp_each(it, mp_path(c.value, "resources.limits"))
                 if (it.key.n && memchr(it.key.p, '/', it.key.n) && !mp_is(it.value, "0"))
                     map_put(names, it.key.p, it.key.n, names);
 }
@@ -164,11 +163,10 @@ static size_t see_reported_devices(struct holds *h, struct holder *holder, struc
     struct map ids = {0};
     hold.count = 1;
     for (size_t i = 0; i < COUNT_OF(lists); i++)
-        for (struct mp_iter c = mp_items(mp_get(status, lists[i])); mp_iter_next(&c);)
-            for (struct mp_iter r = mp_items(mp_get(c.value, "allocatedResourcesStatus"));
-                 mp_iter_next(&r);) {
+        mp_each(c, mp_get(status, lists[i]))
+            mp_each(r, mp_get(c.value, "allocatedResourcesStatus")) {
                 if (!str_eq(mp_str(mp_get(r.value, "name")), hold.resource)) continue;
-                for (struct mp_iter d = mp_items(mp_get(r.value, "resources")); mp_iter_next(&d);) {
+                mp_each(d, mp_get(r.value, "resources")) {
                     hold.device = mp_str(mp_get(d.value, "resourceID"));
                     if (hold.device.n && !map_put(&ids, hold.device.p, hold.device.n, h))
                         hold_see(h, holder, &hold);
@@ -210,7 +208,7 @@ static void see_pod(struct holds *h, struct holder *holder, struct hold hold)
     list_extended_resources(spec, &names);
     /* The claim has the holds of an extended resource that a DRA driver serves. */
     struct mp mappings = doc_path(status, "extendedResourceClaimStatus.requestMappings");
-    for (struct mp_iter it = mp_items(mappings); mp_iter_next(&it);) {
+    mp_each(it, mappings) {
         struct str name = mp_str(mp_get(it.value, "resourceName"));
         if (name.n) map_del(&names, name.p, name.n);
     }
@@ -242,7 +240,7 @@ static struct str allocation_node(struct mp allocation)
 static void see_allocation(struct holds *h, struct holder *holder, struct mp allocation,
                            struct hold hold)
 {
-    for (struct mp_iter it = mp_items(mp_path(allocation, "devices.results")); mp_iter_next(&it);) {
+    mp_each(it, mp_path(allocation, "devices.results")) {
         mem_auto char *device = mem_printf("%.*s/%.*s", STR_ARGS(mp_str(mp_get(it.value, "pool"))),
                                            STR_ARGS(mp_str(mp_get(it.value, "device"))));
         hold.resource = mp_str(mp_get(it.value, "driver"));
@@ -260,8 +258,7 @@ static void see_claim(struct holds *h, struct holder *holder, struct hold of_cla
     of_claim.claim = object_name(claim);
     of_claim.node = allocation_node(allocation);
     of_claim.count = 1;
-    for (struct mp_iter it = mp_items(status_path(claim->status, "reservedFor"));
-         mp_iter_next(&it);) {
+    mp_each(it, status_path(claim->status, "reservedFor")) {
         if (!claim_consumer_is_pod(it.value)) continue;
         buf_auto struct buf owner = BUF_INIT;
         char uid[UID_TEXT];

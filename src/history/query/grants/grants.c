@@ -136,7 +136,7 @@ static void binding_update_grants(struct grants *t, struct rbac_entry *b, struct
     struct map lasting = {0};
     buf_auto struct buf key = BUF_INIT;
     if (!b->role || b->role->reach == REACH_NONE) return;
-    for (struct mp_iter it = mp_items(field_of(b->object, "subjects")); mp_iter_next(&it);) {
+    mp_each(it, field_of(b->object, "subjects")) {
         struct str kind = rbac_subject_read(it.value, b->ns, &key);
         if (!str_is(kind, "User") && !str_is(kind, "Group")) continue;
         buf_putc(&key, kind.p[0]);

@@ -342,7 +342,7 @@ static void take_certificate(struct trail_steps *t, const struct noted_object *r
 
 static bool says_approved(const struct doc *status)
 {
-    for (struct mp_iter it = mp_items(doc_path(status, "conditions")); mp_iter_next(&it);)
+    mp_each(it, doc_path(status, "conditions"))
         if (mp_is(mp_get(it.value, "type"), "Approved")) return true;
     return false;
 }

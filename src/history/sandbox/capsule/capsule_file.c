@@ -125,7 +125,7 @@ static int check_event(void *ctx, const struct entry_head *head, const struct tx
 
 static int read_log(struct capsule *c, struct mp log, struct error *err)
 {
-    for (struct mp_iter it = mp_items(log); mp_iter_next(&it);) {
+    mp_each(it, log) {
         uint64_t before = c->revision;
         int rc = it.value.type == MP_BIN ? entry_read(it.value.s, check_event, c, NULL) : E_CORRUPT;
         if (rc == E_UNSUPPORTED) return rc;

@@ -10,7 +10,7 @@
 static void subtract_pod(struct mp room, struct mp spec, struct buf *out)
 {
     record_list_auto struct record_list rest = {0};
-    for (struct mp_iter it = mp_items(room); mp_iter_next(&it);) {
+    mp_each(it, room) {
         buf_auto struct buf left = BUF_INIT;
         int64_t all, overhead, used = amount_of_pod(spec, "requests", it.key).milli;
         if (quantity_milli(mp_str(mp_get_str(mp_get(spec, "overhead"), it.key)), &overhead))

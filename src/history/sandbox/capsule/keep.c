@@ -74,8 +74,7 @@ static void keep_note_definition(struct keep *k, struct str key, struct mp names
     struct str kind = mp_str(mp_get(names, "kind"));
     keep_note(k, &k->kinds, key, kind);
     keep_note(k, &k->kinds, mp_str(mp_get(names, "plural")), kind);
-    for (struct mp_iter it = mp_items(mp_get(names, "shortNames")); mp_iter_next(&it);)
-        keep_note(k, &k->kinds, mp_str(it.value), kind);
+    mp_each(it, mp_get(names, "shortNames")) keep_note(k, &k->kinds, mp_str(it.value), kind);
 }
 
 void keep_note_object(struct keep *k, const struct kind *kind, struct str name, struct mp body)

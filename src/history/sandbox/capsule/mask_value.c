@@ -203,8 +203,7 @@ static void mask_map(struct masker *m, struct mask_place at, struct mp map, stru
         kind_by_gvk(mp_str(mp_get(map, "apiVersion")), mp_str(mp_get(map, "kind")), &version))
         at.type = version->type;
     mp_put_map(out, map.count);
-    for (struct mp_iter it = mp_items(map); mp_iter_next(&it);)
-        mask_member(m, at, map, it.key, it.value, out);
+    mp_each(it, map) mask_member(m, at, map, it.key, it.value, out);
 }
 
 static void mask_value(struct masker *m, struct mask_place at, struct mp v, struct buf *out)
@@ -214,7 +213,7 @@ static void mask_value(struct masker *m, struct mask_place at, struct mp v, stru
         mask_map(m, at, v, out);
     } else if (v.type == MP_ARRAY) {
         mp_put_array(out, v.count);
-        for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) mask_value(m, at, it.value, out);
+        mp_each(it, v) mask_value(m, at, it.value, out);
     } else if (v.type == MP_STR) {
         mask_string(m, at, v.s, &text);
         mp_put_str(out, buf_str(&text));

@@ -40,7 +40,7 @@ static void masker_note(struct masker *m, struct map *set, struct str text)
 static void masker_note_enums(struct masker *m, struct mp schema, bool enumerated)
 {
     if (enumerated && schema.type == MP_STR) masker_note(m, &m->enums, schema.s);
-    for (struct mp_iter it = mp_items(schema); mp_iter_next(&it);)
+    mp_each(it, schema)
         masker_note_enums(m, it.value, it.map ? str_is(it.key, "enum") : enumerated);
 }
 

@@ -16,7 +16,7 @@ static void put_moved(struct str key, struct mp v, int64_t later_s, struct buf *
             mp_put_map(out, v.count);
         else
             mp_put_array(out, v.count);
-        for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) {
+        mp_each(it, v) {
             if (v.type == MP_MAP) mp_put_str(out, it.key);
             put_moved(it.key, it.value, later_s, out);
         }

@@ -25,7 +25,7 @@ static void list_own(struct record_list *out, struct mp container, const char *w
     struct str name = mp_str(mp_get(container, "name"));
     mem_auto char *ending = mem_printf(" %s for %s %.*s", which, what, STR_ARGS(name));
     mem_auto char *path = mem_printf("resources.%ss", which);
-    for (struct mp_iter it = mp_items(mp_path(container, path)); mp_iter_next(&it);)
+    mp_each(it, mp_path(container, path))
         if (!was_set(note, it.key, ending))
             record_list_add_pair(out, it.key, FIELD_VALUE(NULL, it.value));
 }
@@ -33,7 +33,7 @@ static void list_own(struct record_list *out, struct mp container, const char *w
 static void list_containers(struct record_list *out, struct mp containers, const char *what,
                             struct str note)
 {
-    for (struct mp_iter it = mp_items(containers); mp_iter_next(&it);) {
+    mp_each(it, containers) {
         record_list_auto struct record_list limits = {0}, requests = {0};
         list_own(&limits, it.value, "limit", what, note);
         list_own(&requests, it.value, "request", what, note);

@@ -148,7 +148,7 @@ static void dry_answered(struct command *c, const struct result *r)
     a->http = r->http;
     if (r->http >= 400) buf_puts(&a->message, r->message);
     if (r->http < 400 && r->object && !r->removed) a->body = doc_ref(r->object->body);
-    for (struct mp_iter it = mp_items(doc_path(r->notes, "warnings")); mp_iter_next(&it);)
+    mp_each(it, doc_path(r->notes, "warnings"))
         buf_printf(&a->warnings, "%s%.*s", a->warnings.len ? "; " : "", STR_ARGS(it.value.s));
 }
 

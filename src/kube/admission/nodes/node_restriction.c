@@ -73,7 +73,7 @@ bool node_restriction_allows_label(struct str label)
  * values differ. */
 static void put_changed_labels(struct mp one, struct mp other, bool values, struct buf *out)
 {
-    for (struct mp_iter it = mp_items(one); mp_iter_next(&it);) {
+    mp_each(it, one) {
         if (node_restriction_allows_label(it.key)) continue;
         struct mp there = mp_get_str(other, it.key);
         if (values ? !mp_same(it.value, there) : there.type == MP_END)
@@ -137,7 +137,7 @@ static const char *volume_needs(struct mp volume)
     };
     for (size_t i = 0; i < COUNT_OF(sources); i++) {
         if (mp_get(volume, sources[i].field).type == MP_MAP) return sources[i].needs;
-        for (struct mp_iter it = mp_items(mp_path(volume, "projected.sources")); mp_iter_next(&it);)
+        mp_each(it, mp_path(volume, "projected.sources"))
             if (mp_get(it.value, sources[i].field).type == MP_MAP) return sources[i].needs;
     }
     return NULL;
@@ -233,7 +233,7 @@ static void restrict_pod(const struct node_write *w, struct buf *why)
 
 static bool differs_beside(struct mp one, struct mp other, const char *const *free_fields)
 {
-    for (struct mp_iter it = mp_items(one); mp_iter_next(&it);) {
+    mp_each(it, one) {
         const char *const *field = free_fields;
         while (*field && !str_is(it.key, *field)) field++;
         if (!*field && !mp_same(it.value, mp_get_str(other, it.key))) return true;

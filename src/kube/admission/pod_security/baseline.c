@@ -50,7 +50,7 @@ bool breaks_capabilities(struct pod_check *c)
     for (struct each_container it = each_container(c->spec); each_container_next(&it);) {
         size_t before = added.count;
         struct mp list = mp_path(it.value, "securityContext.capabilities.add");
-        for (struct mp_iter i = mp_items(list); mp_iter_next(&i);)
+        mp_each(i, list)
             if (!among(mp_str(i.value), usual)) texts_add(&added, mp_str(i.value));
         if (added.count > before) texts_add(&names, mp_str(mp_get(it.value, "name")));
     }
@@ -67,7 +67,7 @@ bool breaks_host_paths(struct pod_check *c)
 {
     texts_auto struct texts names = {0};
     c->reason = "hostPath volumes";
-    for (struct mp_iter it = mp_items(mp_get(c->spec, "volumes")); mp_iter_next(&it);)
+    mp_each(it, mp_get(c->spec, "volumes"))
         if (mp_get(it.value, "hostPath").type == MP_MAP)
             texts_add(&names, mp_str(mp_get(it.value, "name")));
     if (!names.count) return false;
@@ -83,7 +83,7 @@ bool breaks_host_ports(struct pod_check *c)
     c->reason = "hostPort";
     for (struct each_container it = each_container(c->spec); each_container_next(&it);) {
         size_t before = ports.count;
-        for (struct mp_iter i = mp_items(mp_get(it.value, "ports")); mp_iter_next(&i);) {
+        mp_each(i, mp_get(it.value, "ports")) {
             int64_t port = mp_i64(mp_get(i.value, "hostPort"), 0);
             snprintf(number, sizeof number, "%lld", (long long)port);
             if (port) texts_add_copy(&ports, str_of(number));
@@ -220,7 +220,7 @@ bool breaks_sysctls(struct pod_check *c)
                 {.since = 32, .name = "net.ipv4.tcp_rmem"},
                 {.since = 32, .name = "net.ipv4.tcp_wmem"}};
     c->reason = "forbidden sysctls";
-    for (struct mp_iter it = mp_items(mp_get(context_of(c->spec), "sysctls")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(context_of(c->spec), "sysctls")) {
         struct str name = mp_str(mp_get(it.value, "name"));
         size_t i = 0;
         while (i < COUNT_OF(safe) && !(str_is(name, safe[i].name) && c->version >= safe[i].since))

@@ -46,7 +46,7 @@ static void add_annotations(struct pod_check *c, const char *prefix,
                             bool (*is_safe)(struct str value), struct texts *out)
 {
     struct buf text buf_auto = BUF_INIT;
-    for (struct mp_iter it = mp_items(mp_get(c->metadata, "annotations")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(c->metadata, "annotations")) {
         struct str value = mp_str(it.value);
         if (!str_starts(it.key, prefix) || is_safe(value)) continue;
         buf_clear(&text);

@@ -18,7 +18,7 @@ bool breaks_escalation(struct pod_check *c)
 
 static bool drops_all(struct mp capabilities)
 {
-    for (struct mp_iter it = mp_items(mp_get(capabilities, "drop")); mp_iter_next(&it);)
+    mp_each(it, mp_get(capabilities, "drop"))
         if (mp_is(it.value, "ALL")) return true;
     return false;
 }
@@ -32,7 +32,7 @@ bool breaks_strict_capabilities(struct pod_check *c)
         struct str name = mp_str(mp_get(it.value, "name"));
         size_t before = added.count;
         if (!drops_all(capabilities)) texts_add(&keeping, name);
-        for (struct mp_iter i = mp_items(mp_get(capabilities, "add")); mp_iter_next(&i);)
+        mp_each(i, mp_get(capabilities, "add"))
             if (!mp_is(i.value, "NET_BIND_SERVICE")) texts_add(&added, mp_str(i.value));
         if (added.count > before) texts_add(&adding, name);
     }
@@ -54,7 +54,7 @@ bool breaks_strict_capabilities(struct pod_check *c)
 /* Returns the name of the volume's source. A volume has only one source, so it is the first field other than "name". */
 static struct str volume_type(struct mp volume)
 {
-    for (struct mp_iter it = mp_items(volume); mp_iter_next(&it);)
+    mp_each(it, volume)
         if (!str_is(it.key, "name") && it.value.type == MP_MAP) return it.key;
     return STR("unknown");
 }
@@ -67,7 +67,7 @@ bool breaks_volume_types(struct pod_check *c)
         "secret"};
     texts_auto struct texts names = {0}, types = {0};
     c->reason = "restricted volume types";
-    for (struct mp_iter it = mp_items(mp_get(c->spec, "volumes")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(c->spec, "volumes")) {
         bool good = false;
         for (size_t i = 0; i < COUNT_OF(allowed); i++)
             good |= mp_get(it.value, allowed[i]).type == MP_MAP;

@@ -32,7 +32,7 @@ static const char *reason_of(struct mp reason)
 static void compile_validations(struct policy *p, struct mp list, struct expression_options terms)
 {
     p->validations = arena_array(p->memory, struct policy_validation, list.count + 1);
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+    mp_each(it, list) {
         struct policy_validation *v = &p->validations[p->validation_count++];
         terms.authorizer = true;
         v->condition = compile(p->memory, mp_get(it.value, "expression"), &terms);
@@ -47,7 +47,7 @@ static void compile_annotations(struct policy *p, struct mp list,
                                 const struct expression_options *terms)
 {
     p->annotations = arena_array(p->memory, struct policy_annotation, list.count + 1);
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
+    mp_each(it, list)
         p->annotations[p->annotation_count++] = (struct policy_annotation){
             keep(p->memory, mp_get(it.value, "key")),
             compile(p->memory, mp_get(it.value, "valueExpression"), terms)};
@@ -57,7 +57,7 @@ static void compile_mutations(struct policy *p, struct mp list, struct expressio
 {
     terms.changes = true;
     p->mutations = arena_array(p->memory, struct policy_mutation, list.count + 1);
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+    mp_each(it, list) {
         bool is_patch = mp_is(mp_get(it.value, "patchType"), "JSONPatch");
         struct mp form = mp_get(it.value, is_patch ? "jsonPatch" : "applyConfiguration");
         p->mutations[p->mutation_count++] = (struct policy_mutation){

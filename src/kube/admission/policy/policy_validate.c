@@ -33,7 +33,7 @@ static void refuse(struct validation *v, const char *reason, struct str message)
 /* Handles a failed validation according to the binding's validationActions. */
 static void act(struct validation *v, unsigned index, const char *reason, struct str message)
 {
-    for (struct mp_iter it = mp_items(v->binding->actions); mp_iter_next(&it);) {
+    mp_each(it, v->binding->actions) {
         if (mp_is(it.value, "Deny")) refuse(v, reason, message);
         if (mp_is(it.value, "Audit")) note_failure(v, index, message);
         if (mp_is(it.value, "Warn"))

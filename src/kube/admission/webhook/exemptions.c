@@ -133,7 +133,7 @@ static bool exemption_applies(const struct exemption *e, enum exempt_from from, 
     if (!(e->from & from)) return false;
     if (from == FROM_POLICIES)
         return exemption_is_matched(e, mp_path(doc, "spec.matchConstraints.resourceRules"));
-    for (struct mp_iter it = mp_items(mp_get(doc, "webhooks")); mp_iter_next(&it);)
+    mp_each(it, mp_get(doc, "webhooks"))
         if (exemption_is_matched(e, mp_get(it.value, "rules"))) return true;
     return false;
 }

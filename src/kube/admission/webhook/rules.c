@@ -52,7 +52,7 @@ bool rule_matches(struct mp rule, const struct rule_request *r)
 
 bool rules_match(struct mp rules, const struct rule_request *r)
 {
-    for (struct mp_iter it = mp_items(rules); mp_iter_next(&it);)
+    mp_each(it, rules)
         if (rule_matches(it.value, r)) return true;
     return false;
 }

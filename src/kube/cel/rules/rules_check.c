@@ -222,7 +222,7 @@ static void check_values(struct checker *c, const struct cel_rules *r, struct le
 {
     struct previous old;
     previous_begin(&old, r->schema, at->old);
-    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it);) {
+    mp_each(it, at->value) {
         if (structural_property(r->schema, it.key)) continue;
         struct level below = {.above = at, .value = it.value, .old = previous_of(&old, &it)};
         size_t mark = path_key(&c->path, it.key);

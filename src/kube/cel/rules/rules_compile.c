@@ -303,12 +303,10 @@ const struct cel_rules *cel_rules_compile(struct arena *memory, struct mp schema
 void cel_rules_collect_expressions(struct mp schema, struct map *out)
 {
     static const char *const fields[] = {"rule", "messageExpression"};
-    for (struct mp_iter it = mp_items(mp_get(schema, "x-kubernetes-validations"));
-         mp_iter_next(&it);)
+    mp_each(it, mp_get(schema, "x-kubernetes-validations"))
         for (size_t i = 0; i < COUNT_OF(fields); i++) {
             struct str text = mp_str(mp_get(it.value, fields[i]));
             if (text.n) map_put(out, text.p, text.n, out);
         }
-    for (struct mp_iter it = mp_items(schema); mp_iter_next(&it);)
-        cel_rules_collect_expressions(it.value, out);
+    mp_each(it, schema) cel_rules_collect_expressions(it.value, out);
 }

@@ -98,8 +98,8 @@ void check_validating_policy(struct checker *c, const struct check_scope *at)
 static void refuse_deletes(struct checker *c, const char *where, struct mp resources)
 {
     static const char *const allowed[] = {"*", "CONNECT", "CREATE", "UPDATE", NULL};
-    for (struct mp_iter rule = mp_items(mp_get(resources, "resourceRules")); mp_iter_next(&rule);)
-        for (struct mp_iter it = mp_items(mp_get(rule.value, "operations")); mp_iter_next(&it);)
+    mp_each(rule, mp_get(resources, "resourceRules"))
+        mp_each(it, mp_get(rule.value, "operations"))
             if (!check_among(mp_str(it.value), allowed))
                 check_unsupported(c, where, mp_str(it.value), allowed);
 }

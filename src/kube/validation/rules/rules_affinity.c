@@ -61,9 +61,7 @@ static bool affinity_is_pod_label(struct checker *c, struct str key)
 {
     if (c->kind != kind_pod || check_is_update(c)) return false;
     if (!c->labels.count)
-        for (struct mp_iter it = mp_items(mp_get(check_root_metadata(c), "labels"));
-             mp_iter_next(&it);)
-            affinity_add(&c->labels, it.key);
+        mp_each(it, mp_get(check_root_metadata(c), "labels")) affinity_add(&c->labels, it.key);
     return map_get(&c->labels, key.p, key.n) != NULL;
 }
 
@@ -79,14 +77,12 @@ static void affinity_keys(struct checker *c, const struct check_scope *at, struc
     if (!match.count) return;
     struct map once = {0}, twice = {0}, mismatched = {0};
     unsigned i = 0;
-    for (struct mp_iter it = mp_items(mp_get(selector, "matchLabels")); mp_iter_next(&it);)
-        affinity_add(&once, it.key);
-    for (struct mp_iter it = mp_items(mp_get(selector, "matchExpressions")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(selector, "matchLabels")) affinity_add(&once, it.key);
+    mp_each(it, mp_get(selector, "matchExpressions")) {
         struct str key = mp_str(mp_get(it.value, "key"));
         affinity_add(key.n && map_get(&once, key.p, key.n) ? &twice : &once, key);
     }
-    for (struct mp_iter it = mp_items(mismatch); mp_iter_next(&it);)
-        affinity_add(&mismatched, mp_str(it.value));
+    mp_each(it, mismatch) affinity_add(&mismatched, mp_str(it.value));
     for (struct mp_iter it = mp_items(match); mp_iter_next(&it); i++) {
         struct str key = mp_str(it.value);
         mem_auto char *sub = mem_printf("matchLabelKeys[%u]", i);
@@ -106,7 +102,7 @@ static void affinity_keys(struct checker *c, const struct check_scope *at, struc
 check_fn check_pod_affinity_term;
 void check_pod_affinity_term(struct checker *c, const struct check_scope *at)
 {
-    for (struct mp_iter it = mp_items(check_get(at, "namespaces")); mp_iter_next(&it);) {
+    mp_each(it, check_get(at, "namespaces")) {
         const char *wrong = name_check_dns_label(mp_str(it.value));
         if (wrong) check_invalid(c, "namespace", it.value, wrong);
     }
@@ -132,7 +128,7 @@ void check_topology_spread(struct checker *c, const struct check_scope *at)
 {
     /* The last constraint for each topologyKey. Index 0 is for DoNotSchedule, and index 1 for ScheduleAnyway. */
     struct map last[2] = {0};
-    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it);) {
+    mp_each(it, at->value) {
         struct str key = mp_str(mp_get(it.value, "topologyKey"));
         bool prefers = mp_is(mp_get(it.value, "whenUnsatisfiable"), "ScheduleAnyway");
         if (key.n) map_put(&last[prefers], key.p, key.n, (void *)it.value.raw.p);

@@ -44,7 +44,7 @@ static void check_seccomp_annotation(struct checker *c, const char *sub, struct 
 void check_pod_specific_annotations(struct checker *c, const char *where, struct mp pod)
 {
     struct mp spec = mp_get(pod, "spec");
-    for (struct mp_iter it = mp_items(mp_path(pod, "metadata.annotations")); mp_iter_next(&it);) {
+    mp_each(it, mp_path(pod, "metadata.annotations")) {
         struct str key = it.key, value = mp_str(it.value);
         if (!key.p) continue; /* Skip the items of an array, which have no keys. */
         bool is_reported = str_is(key, MIRROR_ANNOTATION) || str_starts(key, APPARMOR);
@@ -108,7 +108,7 @@ static void check_container_profile(struct checker *c, const char *where, struct
 
 static bool has_profile_annotation(struct mp annotations)
 {
-    for (struct mp_iter it = mp_items(annotations); mp_iter_next(&it);)
+    mp_each(it, annotations)
         if (str_is(it.key, SECCOMP_POD_ANNOTATION) ||
             str_starts(it.key, SECCOMP_CONTAINER_PREFIX) || str_starts(it.key, APPARMOR))
             return true;
@@ -146,7 +146,7 @@ static bool repeats_field(struct mp spec, struct str key, struct mp annotation)
 static void check_immutable_annotations(struct checker *c, struct mp annotations,
                                         struct mp other_annotations, const char *verb)
 {
-    for (struct mp_iter it = mp_items(annotations); mp_iter_next(&it);) {
+    mp_each(it, annotations) {
         struct mp other = mp_get_str(other_annotations, it.key);
         bool mirror = str_is(it.key, MIRROR_ANNOTATION);
         if (!mirror && !str_starts(it.key, APPARMOR)) continue;

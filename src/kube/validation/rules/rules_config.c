@@ -10,7 +10,7 @@ enum { CONFIG_BYTES_MAX = 1024 * 1024 };
 static size_t config_bytes(struct mp map, bool base64)
 {
     size_t total = 0;
-    for (struct mp_iter it = mp_items(map); mp_iter_next(&it);) {
+    mp_each(it, map) {
         struct str text = mp_str(it.value);
         size_t padding = 0;
         while (base64 && padding < 2 && padding < text.n && text.p[text.n - 1 - padding] == '=')
@@ -22,7 +22,7 @@ static size_t config_bytes(struct mp map, bool base64)
 
 static void config_keys(struct checker *c, const char *field, struct mp map, struct mp other)
 {
-    for (struct mp_iter it = mp_items(map); mp_iter_next(&it);) {
+    mp_each(it, map) {
         mem_auto char *at = mem_printf("%s[%.*s]", field, STR_ARGS(it.key));
         const char *wrong = name_check_config_key(it.key);
         if (wrong) check_invalid_str(c, at, it.key, wrong);

@@ -103,7 +103,7 @@ static void container_mounts(struct checker *c, struct mp mounts, bool privilege
 
 static void container_collect(struct map *names, struct mp list, const char *key)
 {
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+    mp_each(it, list) {
         struct str name = mp_str(mp_get(it.value, key));
         if (name.n) map_put(names, name.p, name.n, names);
     }
@@ -176,7 +176,7 @@ void check_container(struct checker *c, const struct check_scope *at)
 check_fn check_http_headers;
 void check_http_headers(struct checker *c, const struct check_scope *at)
 {
-    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it);) {
+    mp_each(it, at->value) {
         struct str name = mp_str(mp_get(it.value, "name"));
         bool good = name.n > 0;
         for (size_t i = 0; i < name.n; i++)
@@ -214,7 +214,7 @@ check_fn check_requests_within_limits;
 void check_requests_within_limits(struct checker *c, const struct check_scope *at)
 {
     struct mp limits = check_get(at, "limits");
-    for (struct mp_iter it = mp_items(check_get(at, "requests")); mp_iter_next(&it);) {
+    mp_each(it, check_get(at, "requests")) {
         struct mp limit = mp_get_str(limits, it.key);
         int64_t request_milli, limit_milli;
         bool no_overcommit = resource_is_exclusive(it.key);

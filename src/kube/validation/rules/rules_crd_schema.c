@@ -125,7 +125,7 @@ static bool is_allowed_in_metadata(struct str keyword, struct mp value)
 static void check_root_metadata_schema(struct checker *c, struct mp metadata)
 {
     bool good = true;
-    for (struct mp_iter it = mp_items(mp_get(metadata, "properties")); mp_iter_next(&it);)
+    mp_each(it, mp_get(metadata, "properties"))
         good &= str_is(it.key, "name") || str_is(it.key, "generateName");
     for (struct mp_iter it = mp_items(metadata); !crd_schema_is_lax(c) && mp_iter_next(&it);)
         good &= is_allowed_in_metadata(it.key, it.value);
@@ -191,7 +191,7 @@ static void check_parts(struct checker *c, struct mp schema, struct place at, bo
 {
     struct mp items = mp_get(schema, "items"), additional = mp_get(schema, "additionalProperties");
     size_t mark = path_field(&c->path, STR("properties"));
-    for (struct mp_iter it = mp_items(mp_get(schema, "properties")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(schema, "properties")) {
         struct place below = {LEVEL_FIELD, at.is_in_meta, at.no_defaults};
         for (size_t i = 0; is_object && i < COUNT_OF(object_fields); i++) {
             if (!str_is(it.key, object_fields[i].name)) continue;

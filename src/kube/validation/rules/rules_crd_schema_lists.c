@@ -51,7 +51,7 @@ static void check_map_keys(struct checker *c, struct mp items, struct mp keys)
     lookup_auto struct lookup properties = lookup_map(mp_get(items, "properties"));
     lookup_auto struct lookup required = lookup_texts(mp_get(items, "required"));
     bool are_known = true;
-    for (struct mp_iter it = mp_items(keys); mp_iter_next(&it);) {
+    mp_each(it, keys) {
         struct str name = mp_str(it.value);
         struct mp property = lookup_value(&properties, name);
         are_known &= property.type == MP_MAP;

@@ -89,7 +89,7 @@ static void nested_schema(struct checker *c, struct mp nested, enum nesting nest
         check_forbidden(c, keyword, why);
     }
     if (!crd_schema_is_lax(c)) crd_schema_check_keywords(c, nested);
-    for (struct mp_iter it = mp_items(mp_get(nested, "properties")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(nested, "properties")) {
         size_t mark = path_field(&c->path, STR("properties"));
         path_key(&c->path, it.key);
         if (str_is(it.key, "metadata") && !crd_schema_is_lax(c))
@@ -120,7 +120,7 @@ static void complete_subschemas(struct checker *c, struct buf *at, struct mp sch
     path_cut(at, mark);
     for (size_t k = 0; k < COUNT_OF(list_keywords); k++) {
         unsigned i = 0;
-        for (struct mp_iter it = mp_items(mp_get(schema, list_keywords[k])); mp_iter_next(&it);) {
+        mp_each(it, mp_get(schema, list_keywords[k])) {
             path_field(at, str_of(list_keywords[k]));
             path_index(at, i++);
             complete_schema(c, at, it.value, skeleton);
@@ -143,7 +143,7 @@ static void complete_schema(struct checker *c, struct buf *at, struct mp nested,
     complete_schema(c, at, mp_get(nested, "items"), skeleton->items);
     path_cut(&c->path, mark);
     path_cut(at, own);
-    for (struct mp_iter it = mp_items(mp_get(nested, "properties")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(nested, "properties")) {
         const struct structural_property *p = structural_property(skeleton, it.key);
         path_field(&c->path, STR("properties"));
         path_key(&c->path, it.key);

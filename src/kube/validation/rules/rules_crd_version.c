@@ -236,7 +236,7 @@ static void version_check(struct checker *c, const char *at, struct mp version,
 
 static bool versions_differ(struct mp list)
 {
-    for (struct mp_iter a = mp_items(list); mp_iter_next(&a);)
+    mp_each(a, list)
         for (struct mp_iter b = a; mp_iter_next(&b);)
             if (str_eq(mp_str(mp_get(a.value, "name")), mp_str(mp_get(b.value, "name"))))
                 return false;
@@ -246,7 +246,7 @@ static bool versions_differ(struct mp list)
 static bool versions_share(struct mp list, const char *field)
 {
     struct mp first = mp_get(mp_at(list, 0), field);
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
+    mp_each(it, list)
         if (!mp_same(first, mp_get(it.value, field))) return false;
     return first.type != MP_END;
 }

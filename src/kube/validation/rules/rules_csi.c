@@ -45,7 +45,7 @@ static void driver_keys(struct checker *c, unsigned i, struct mp keys)
 {
     struct map seen = {0};
     mem_auto char *sub = mem_printf("drivers[%u]", i);
-    for (struct mp_iter it = mp_items(keys); mp_iter_next(&it);) {
+    mp_each(it, keys) {
         struct str key = mp_str(it.value);
         if (map_put(&seen, key.n ? key.p : "", key.n, &seen)) check_duplicate(c, sub, key);
     }
@@ -71,7 +71,7 @@ static void drivers_immutable(struct checker *c, struct mp old, struct mp now)
         old_drivers[count] = it.value;
         if (name.n) map_put(&names, name.p, name.n, &old_drivers[count]);
     }
-    for (struct mp_iter it = mp_items(now); mp_iter_next(&it);) {
+    mp_each(it, now) {
         struct str name = mp_str(mp_get(it.value, "name"));
         const struct mp *registered = name.n ? map_get(&names, name.p, name.n) : NULL;
         if (registered && !driver_is_same(*registered, it.value))

@@ -16,11 +16,11 @@ static bool names_request(struct mp requests, struct str name)
 {
     struct str choice = name, request;
     str_split(&choice, '/', &request);
-    for (struct mp_iter it = mp_items(requests); mp_iter_next(&it);) {
+    mp_each(it, requests) {
         if (!str_eq(mp_str(mp_get(it.value, "name")), request)) continue;
         if (name.n == request.n) return true;
         struct mp choices = mp_get(it.value, "firstAvailable");
-        for (struct mp_iter one = mp_items(choices); mp_iter_next(&one);)
+        mp_each(one, choices)
             if (str_eq(mp_str(mp_get(one.value, "name")), choice)) return true;
     }
     return false;
@@ -186,7 +186,7 @@ static bool has_new_consumer(struct mp now, struct mp before)
 {
     struct map known = {0};
     bool is_new = false;
-    for (struct mp_iter it = mp_items(before); mp_iter_next(&it);) {
+    mp_each(it, before) {
         struct str uid = mp_str(mp_get(it.value, "uid"));
         map_put(&known, str_not_null(uid.p), uid.n, &known);
     }
@@ -251,7 +251,7 @@ static unsigned count_places(struct checker *c, const struct check_scope *at,
 
 static unsigned slice_devices_max(struct mp devices)
 {
-    for (struct mp_iter it = mp_items(devices); mp_iter_next(&it);)
+    mp_each(it, devices)
         if (!check_empty(mp_get(it.value, "taints")) ||
             !check_empty(mp_get(it.value, "consumesCounters")))
             return 64;

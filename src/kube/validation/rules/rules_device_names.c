@@ -63,7 +63,7 @@ const char *name_check_device_attribute(struct str s)
 
 static void device_keys(struct checker *c, const struct check_scope *at, const char *field)
 {
-    for (struct mp_iter it = mp_items(check_get(at, field)); mp_iter_next(&it);) {
+    mp_each(it, check_get(at, field)) {
         const char *wrong = device_key_wrong(it.key, false);
         if (wrong) check_invalid_str(c, field, it.key, wrong);
     }
@@ -112,7 +112,7 @@ void check_binding_conditions(struct checker *c, const struct check_scope *at)
 check_fn check_counter_names;
 void check_counter_names(struct checker *c, const struct check_scope *at)
 {
-    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it);) {
+    mp_each(it, at->value) {
         const char *wrong = name_check_dns_label(it.key);
         if (wrong) check_invalid_str(c, "counters", it.key, wrong);
     }

@@ -28,7 +28,7 @@ void check_env_var(struct checker *c, const struct check_scope *at)
 check_fn check_env_from;
 void check_env_from(struct checker *c, const struct check_scope *at)
 {
-    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it);) {
+    mp_each(it, at->value) {
         bool map = mp_get(it.value, "configMapRef").type != MP_END;
         bool secret = mp_get(it.value, "secretRef").type != MP_END;
         if (!map && !secret)
@@ -61,7 +61,7 @@ check_fn check_file_variables;
 void check_file_variables(struct checker *c, const struct check_scope *at)
 {
     struct map volumes = {0};
-    for (struct mp_iter it = mp_items(check_get(at, "volumes")); mp_iter_next(&it);) {
+    mp_each(it, check_get(at, "volumes")) {
         struct str name = mp_str(mp_get(it.value, "name"));
         bool empty = mp_get(it.value, "emptyDir").type != MP_END;
         if (name.n) map_put(&volumes, name.p, name.n, empty ? "empty" : "");

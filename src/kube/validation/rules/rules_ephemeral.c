@@ -30,7 +30,7 @@ void check_ephemeral_container(struct checker *c, const struct check_scope *at)
 
 static void ephemeral_collect(struct map *names, struct mp containers)
 {
-    for (struct mp_iter it = mp_items(containers); mp_iter_next(&it);) {
+    mp_each(it, containers) {
         struct str name = mp_str(mp_get(it.value, "name"));
         if (name.n) map_put(names, name.p, name.n, names);
     }
@@ -98,8 +98,7 @@ void check_ephemeral_update(struct checker *c, struct mp now, struct mp old)
     }
     if (mp_get(mp_path(c->old_root, "metadata.annotations"), mirror).type != MP_END)
         check_forbidden(c, "", "static pods do not support ephemeral containers");
-    for (struct mp_iter it = mp_items(mp_get(old, "ephemeralContainers")); mp_iter_next(&it);)
-        ephemeral_kept(c, it.value, &by_name);
+    mp_each(it, mp_get(old, "ephemeralContainers")) ephemeral_kept(c, it.value, &by_name);
     map_free(&by_name);
     mem_free(items);
 }

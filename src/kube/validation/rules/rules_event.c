@@ -7,7 +7,7 @@
  * object. */
 static bool event_lacks(struct mp value)
 {
-    for (struct mp_iter it = mp_items(value); mp_iter_next(&it);)
+    mp_each(it, value)
         if (!check_empty(it.value)) return false;
     return value.type == MP_MAP || check_empty(value);
 }

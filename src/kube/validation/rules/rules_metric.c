@@ -70,7 +70,7 @@ check_fn check_scale_to_zero;
 void check_scale_to_zero(struct checker *c, const struct check_scope *at)
 {
     if (mp_i64(at->value, 1) != 0) return;
-    for (struct mp_iter it = mp_items(check_get(at, "metrics")); mp_iter_next(&it);)
+    mp_each(it, check_get(at, "metrics"))
         if (mp_is(mp_get(it.value, "type"), "Object") ||
             mp_is(mp_get(it.value, "type"), "External"))
             return;

@@ -71,7 +71,7 @@ void check_node_ranges(struct checker *c, const struct check_scope *at)
 
 static void node_whole_amounts(struct checker *c, const struct check_scope *at, const char *field)
 {
-    for (struct mp_iter it = mp_items(check_get(at, field)); mp_iter_next(&it);) {
+    mp_each(it, check_get(at, field)) {
         int64_t milli = 0;
         if (!resource_is_counted(it.key) || !quantity_milli(mp_str(it.value), &milli) ||
             milli % 1000 == 0)

@@ -47,7 +47,7 @@ static void pod_init_names(struct checker *c, struct mp containers, struct mp in
 {
     struct map names = {0};
     if (check_empty(init)) return;
-    for (struct mp_iter it = mp_items(containers); mp_iter_next(&it);) {
+    mp_each(it, containers) {
         struct str name = mp_str(mp_get(it.value, "name"));
         if (name.n) map_put(&names, name.p, name.n, &names);
     }
@@ -112,7 +112,7 @@ void check_pod_spec(struct checker *c, const struct check_scope *at)
 {
     struct mp containers = check_get(at, "containers"), init = check_get(at, "initContainers");
     struct map volumes = {0};
-    for (struct mp_iter it = mp_items(check_get(at, "volumes")); mp_iter_next(&it);) {
+    mp_each(it, check_get(at, "volumes")) {
         struct str name = mp_str(mp_get(it.value, "name"));
         bool claims = mp_get(it.value, "persistentVolumeClaim").type != MP_END ||
                       mp_get(it.value, "ephemeral").type != MP_END;

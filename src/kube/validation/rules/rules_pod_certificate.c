@@ -46,7 +46,7 @@ int64_t pod_certificate_longest_s(struct str signer)
 void check_signer_annotations(struct checker *c, const char *sub, struct mp annotations)
 {
     size_t total = 0;
-    for (struct mp_iter it = mp_items(annotations); mp_iter_next(&it);) {
+    mp_each(it, annotations) {
         mem_auto char *lower = mem_printf("%.*s", STR_ARGS(it.key));
         for (char *p = lower; *p; p++) *p = (char)tolower((unsigned char)*p);
         const char *wrong = strchr(lower, '/')
@@ -123,7 +123,7 @@ static void check_issued_times(struct checker *c, const struct check_scope *at)
 
 static bool has_certificate_fields(struct mp status)
 {
-    for (struct mp_iter it = mp_items(status); mp_iter_next(&it);)
+    mp_each(it, status)
         if (!str_is(it.key, "conditions") && !check_empty(it.value)) return true;
     return false;
 }

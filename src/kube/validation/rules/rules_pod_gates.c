@@ -38,7 +38,7 @@ static void gates_only_deleted(struct checker *c, struct mp now, struct mp old)
 {
     struct map before = {0};
     unsigned i = 0;
-    for (struct mp_iter it = mp_items(old); mp_iter_next(&it);) {
+    mp_each(it, old) {
         struct str name = mp_str(mp_get(it.value, "name"));
         if (name.n) map_put(&before, name.p, name.n, &before);
     }
@@ -98,7 +98,7 @@ void check_gates_update(struct checker *c, struct mp now, struct mp old)
     gates_only_deleted(c, mp_get(now, "schedulingGates"), mp_get(old, "schedulingGates"));
     if (!pod_is_gated(old)) return;
     bool kept = true;
-    for (struct mp_iter it = mp_items(mp_get(old, "nodeSelector")); mp_iter_next(&it);)
+    mp_each(it, mp_get(old, "nodeSelector"))
         kept &= mp_same(mp_get_str(selector, it.key), it.value);
     if (!kept)
         check_invalid(c, "spec.nodeSelector", selector,

@@ -231,7 +231,7 @@ void check_container_resource(struct checker *c, const char *sub, struct str nam
 
 static void resource_names(struct checker *c, struct mp amounts, const char *field)
 {
-    for (struct mp_iter it = mp_items(amounts); mp_iter_next(&it);) {
+    mp_each(it, amounts) {
         mem_auto char *sub = mem_printf("%s[%.*s]", field, STR_ARGS(it.key));
         check_container_resource(c, sub, it.key);
     }
@@ -243,7 +243,7 @@ void check_resource_amounts(struct checker *c, struct mp resources)
     static const char *const fields[] = {"limits", "requests"};
     bool huge = false, plain = false;
     for (size_t i = 0; i < COUNT_OF(fields); i++)
-        for (struct mp_iter it = mp_items(mp_get(resources, fields[i])); mp_iter_next(&it);) {
+        mp_each(it, mp_get(resources, fields[i])) {
             int64_t milli = 0;
             huge |= str_starts(it.key, "hugepages-");
             plain |= str_is(it.key, "cpu") || str_is(it.key, "memory");
@@ -267,7 +267,7 @@ void check_container_resources(struct checker *c, struct mp resources)
 static void huge_page_amounts(struct checker *c, struct mp amounts, const char *field)
 {
     const size_t prefix = strlen("hugepages-");
-    for (struct mp_iter it = mp_items(amounts); mp_iter_next(&it);) {
+    mp_each(it, amounts) {
         int64_t page = 0, amount = 0;
         if (!str_starts(it.key, "hugepages-") || !quantity_value(mp_str(it.value), &amount))
             continue;

@@ -11,7 +11,7 @@
  * container. Returns true if no container is running. */
 static bool node_reports_resources(struct mp status)
 {
-    for (struct mp_iter it = mp_items(mp_get(status, "containerStatuses")); mp_iter_next(&it);)
+    mp_each(it, mp_get(status, "containerStatuses"))
         if (mp_path(it.value, "state.running").type == MP_MAP)
             return mp_get(it.value, "resources").type == MP_MAP;
     return true;

@@ -13,7 +13,7 @@ enum { RESOURCES_MAX = 32 };
 static void pod_resource_names(struct checker *c, struct mp resources, const char *which)
 {
     static const char *const supported[] = {"cpu", "hugepages-", "memory", NULL};
-    for (struct mp_iter it = mp_items(mp_get(resources, which)); mp_iter_next(&it);) {
+    mp_each(it, mp_get(resources, which)) {
         mem_auto char *sub = mem_printf("resources.%s[%.*s]", which, STR_ARGS(it.key));
         size_t before = c->causes->count;
         check_resource_name(c, sub, it.key);
@@ -37,7 +37,7 @@ static void pod_has_enough(struct checker *c, struct mp spec, const char *which)
     bool requests = strcmp(which, "requests") == 0;
     struct mp amounts = mp_get(mp_get(spec, "resources"), which);
     if (amounts.count > RESOURCES_MAX) return;
-    for (struct mp_iter it = mp_items(amounts); mp_iter_next(&it);) {
+    mp_each(it, amounts) {
         int64_t milli = 0;
         if (!it.key.n || !(requests || str_starts(it.key, "hugepages-"))) continue;
         struct amount below = amount_of_containers(spec, which, it.key);
@@ -59,8 +59,7 @@ static void pod_limits_hold(struct checker *c, struct mp spec)
     struct mp limits = mp_path(spec, "resources.limits");
     if (limits.count > RESOURCES_MAX) return;
     for (struct mp_iter it = mp_items(mp_get(spec, "containers")); mp_iter_next(&it); i++)
-        for (struct mp_iter own = mp_items(mp_path(it.value, "resources.limits"));
-             mp_iter_next(&own);) {
+        mp_each(own, mp_path(it.value, "resources.limits")) {
             int64_t milli = 0, most = 0;
             struct str limit = mp_str(mp_get_str(limits, own.key));
             if (!own.key.n || !quantity_milli(limit, &most) ||
@@ -158,7 +157,7 @@ check_fn check_used_claims;
 void check_used_claims(struct checker *c, const struct check_scope *at)
 {
     struct map of_pod = {0};
-    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it);) {
+    mp_each(it, at->value) {
         struct str name = mp_str(mp_get(it.value, "name"));
         if (name.n) map_put(&of_pod, name.p, name.n, &of_pod);
     }

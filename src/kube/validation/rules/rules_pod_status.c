@@ -37,7 +37,7 @@ static bool status_may_restart(struct mp container, struct mp spec, int64_t exit
 
 static void status_index(struct mp list, struct map *by_name)
 {
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+    mp_each(it, list) {
         struct str name = mp_str(mp_get(it.value, "name"));
         if (name.n) map_put(by_name, name.p, name.n, (void *)it.value.raw.p);
     }
@@ -187,7 +187,7 @@ static bool has_devices_named(struct mp container, struct str name)
         return mp_get_str(mp_path(container, "resources.requests"), name).type != MP_END;
     struct str request = {name.p + strlen(prefix), name.n - strlen(prefix)}, claim = {0};
     str_split(&request, '/', &claim);
-    for (struct mp_iter it = mp_items(mp_path(container, "resources.claims")); mp_iter_next(&it);)
+    mp_each(it, mp_path(container, "resources.claims"))
         if (str_eq(mp_str(mp_get(it.value, "name")), claim) &&
             str_eq(mp_str(mp_get(it.value, "request")), request))
             return true;

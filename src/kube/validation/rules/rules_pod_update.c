@@ -14,7 +14,7 @@ bool pod_same_except(struct mp now, struct mp old, const char *const *mutable_fi
     uint32_t counts[2] = {0};
     struct mp both[2] = {now, old};
     for (int side = 0; side < 2; side++)
-        for (struct mp_iter it = mp_items(both[side]); mp_iter_next(&it);) {
+        mp_each(it, both[side]) {
             bool may_change = false;
             for (size_t i = 0; mutable_fields[i]; i++)
                 may_change |= str_is(it.key, mutable_fields[i]);
@@ -42,7 +42,7 @@ static uint32_t pod_count(struct mp list)
 
 bool pod_keeps_tolerations(struct mp now, struct mp old)
 {
-    for (struct mp_iter was = mp_items(old); mp_iter_next(&was);) {
+    mp_each(was, old) {
         bool kept = false;
         for (struct mp_iter is = mp_items(now); !kept && mp_iter_next(&is);) {
             /* A change to any other field makes it a different toleration. */

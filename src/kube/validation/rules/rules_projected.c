@@ -11,7 +11,7 @@ static const char *const signer_files[] = {
 static void volume_collect_paths(struct checker *c, struct map *paths, struct mp items,
                                  struct mp name)
 {
-    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);) {
+    mp_each(it, items) {
         struct mp path = mp_get(it.value, "path");
         if (check_empty(path) || !map_put(paths, path.s.p, path.s.n, paths)) continue;
         check_invalid(c, "", name.type == MP_END ? path : name, "conflicting duplicate paths");

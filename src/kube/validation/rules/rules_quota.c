@@ -52,7 +52,7 @@ bool resource_is_counted(struct str name)
 
 static void quota_check_amounts(struct checker *c, const char *field, struct mp hard)
 {
-    for (struct mp_iter it = mp_items(hard); mp_iter_next(&it);) {
+    mp_each(it, hard) {
         mem_auto char *sub = mem_printf("%s[%.*s]", field, STR_ARGS(it.key));
         check_resource_name(c, sub, it.key);
         if (it.key.n && !memchr(it.key.p, '/', it.key.n) && !quota_is_standard(it.key))
@@ -67,7 +67,7 @@ static void quota_check_amounts(struct checker *c, const char *field, struct mp 
  * the number of pods. */
 static bool quota_scope_fits(bool best_effort, struct mp hard)
 {
-    for (struct mp_iter it = mp_items(hard); mp_iter_next(&it);) {
+    mp_each(it, hard) {
         bool counts = str_is(it.key, "pods");
         bool computes = check_among(it.key, quota_compute) && !best_effort;
         if (quota_is_standard(it.key) && !counts && !computes) return false;
@@ -79,7 +79,7 @@ static bool quota_scope_fits(bool best_effort, struct mp hard)
  * resources in `hard`. */
 static bool quota_claim_scope_fits(struct mp hard)
 {
-    for (struct mp_iter it = mp_items(hard); mp_iter_next(&it);)
+    mp_each(it, hard)
         if (quota_is_standard(it.key) && !str_is(it.key, "persistentvolumeclaims") &&
             !str_is(it.key, "requests.storage"))
             return false;
@@ -88,7 +88,7 @@ static bool quota_claim_scope_fits(struct mp hard)
 
 static bool quota_has(struct mp scopes, const char *scope)
 {
-    for (struct mp_iter it = mp_items(scopes); mp_iter_next(&it);)
+    mp_each(it, scopes)
         if (mp_is(it.value, scope)) return true;
     return false;
 }
@@ -133,7 +133,7 @@ static void quota_check_requirement(struct checker *c, struct mp requirement)
 
 static bool quota_selects(struct mp expressions, const char *scope)
 {
-    for (struct mp_iter it = mp_items(expressions); mp_iter_next(&it);)
+    mp_each(it, expressions)
         if (mp_is(mp_get(it.value, "scopeName"), scope)) return true;
     return false;
 }
@@ -142,7 +142,7 @@ static void quota_check_selector(struct checker *c, struct mp expressions,
                                  const struct quota_fit *fit)
 {
     size_t mark = path_field(&c->path, STR("scopeSelector.matchExpressions"));
-    for (struct mp_iter it = mp_items(expressions); mp_iter_next(&it);) {
+    mp_each(it, expressions) {
         struct str scope = mp_str(mp_get(it.value, "scopeName"));
         if (check_among(scope, quota_scopes) && !quota_fits(fit, scope))
             check_invalid(c, "", it.value, "unsupported scope applied to resource");
@@ -177,7 +177,7 @@ void check_quota_spec(struct checker *c, const struct check_scope *at)
     const struct quota_fit fit = {quota_scope_fits(false, hard), quota_scope_fits(true, hard),
                                   quota_claim_scope_fits(hard)};
     quota_check_amounts(c, "hard", hard);
-    for (struct mp_iter it = mp_items(scopes); mp_iter_next(&it);) {
+    mp_each(it, scopes) {
         struct str scope = mp_str(it.value);
         if (!check_among(scope, quota_scopes))
             check_invalid(c, "scopes", scopes, "unsupported scope");
@@ -221,7 +221,7 @@ static void range_check(struct checker *c, const struct check_scope *at,
                         const struct range_order *order)
 {
     struct mp tops = check_get(at, order->high);
-    for (struct mp_iter it = mp_items(check_get(at, order->low)); mp_iter_next(&it);) {
+    mp_each(it, check_get(at, order->low)) {
         struct str low_text = mp_str(it.value), high_text = mp_str(mp_get_str(tops, it.key));
         int64_t a, b;
         if (!quantity_milli(low_text, &a) || !quantity_milli(high_text, &b) || a <= b) continue;
@@ -238,7 +238,7 @@ static void range_check(struct checker *c, const struct check_scope *at,
 static void range_check_ratio(struct checker *c, const struct check_scope *at)
 {
     struct mp lows = check_get(at, "min"), highs = check_get(at, "max");
-    for (struct mp_iter it = mp_items(check_get(at, "maxLimitRequestRatio")); mp_iter_next(&it);) {
+    mp_each(it, check_get(at, "maxLimitRequestRatio")) {
         struct str text = mp_str(it.value);
         int64_t ratio, low, high;
         mem_auto char *sub = mem_printf("maxLimitRequestRatio[%.*s]", STR_ARGS(it.key));
@@ -259,7 +259,7 @@ static void range_check_ratio(struct checker *c, const struct check_scope *at)
 
 static void range_check_exclusive(struct checker *c, const struct check_scope *at)
 {
-    for (struct mp_iter it = mp_items(check_get(at, "defaultRequest")); mp_iter_next(&it);) {
+    mp_each(it, check_get(at, "defaultRequest")) {
         if (!resource_is_exclusive(it.key)) continue;
         struct str request = mp_str(it.value);
         struct str limit = mp_str(mp_get_str(check_get(at, "default"), it.key));
@@ -284,7 +284,7 @@ static void range_check_names(struct checker *c, const struct check_scope *at)
     for (size_t i = 0; i < COUNT_OF(fields); i++) {
         /* Defaults are forbidden for the type Pod, which check_limit_range_item reports. */
         if (pod && str_starts(str_of(fields[i]), "default")) continue;
-        for (struct mp_iter it = mp_items(check_get(at, fields[i])); mp_iter_next(&it);) {
+        mp_each(it, check_get(at, fields[i])) {
             mem_auto char *sub = mem_printf("%s[%.*s]", fields[i], STR_ARGS(it.key));
             (runs ? check_container_resource : check_resource_name)(c, sub, it.key);
         }

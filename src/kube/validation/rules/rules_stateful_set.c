@@ -11,7 +11,7 @@
 static void stateful_list_volumes(struct mp claims, struct mp volumes, struct record_list *out)
 {
     struct map names = {0};
-    for (struct mp_iter it = mp_items(claims); mp_iter_next(&it);) {
+    mp_each(it, claims) {
         struct str name = mp_str(mp_path(it.value, "metadata.name"));
         if (!name.n) name = STR("");
         if (map_put(&names, name.p, name.n, &names)) continue;
@@ -19,7 +19,7 @@ static void stateful_list_volumes(struct mp claims, struct mp volumes, struct re
                         RECORD(FIELD_TEXT("name", name),
                                FIELD_MAP("persistentVolumeClaim", FIELD_TEXT("claimName", name))));
     }
-    for (struct mp_iter it = mp_items(volumes); mp_iter_next(&it);) {
+    mp_each(it, volumes) {
         struct str name = mp_str(mp_get(it.value, "name"));
         if (!name.n || !map_get(&names, name.p, name.n))
             record_list_add(out, FIELD_VALUE(NULL, it.value));

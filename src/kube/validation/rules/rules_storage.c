@@ -14,7 +14,7 @@ static void storage_check_modes(struct checker *c, struct mp modes)
     static const char *const known[] = {"ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce",
                                         "ReadWriteOncePod", NULL};
     bool one_pod = false, others = false;
-    for (struct mp_iter it = mp_items(modes); mp_iter_next(&it);) {
+    mp_each(it, modes) {
         one_pod |= mp_is(it.value, "ReadWriteOncePod");
         others |= !mp_is(it.value, "ReadWriteOncePod");
         if (!check_among(mp_str(it.value), known))
@@ -349,7 +349,7 @@ void check_resize_statuses(struct checker *c, const struct check_scope *at)
         "NodeResizeInfeasible",       "NodeResizePending",          NULL};
     if (!check_writes_status(c)) return;
     claim_check_resource_keys(c, "allocatedResourceStatuses", at->value);
-    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it);)
+    mp_each(it, at->value)
         if (!check_among(mp_str(it.value), statuses))
             check_unsupported(c, "allocatedResourceStatuses", mp_str(it.value), statuses);
 }
@@ -361,7 +361,7 @@ void check_class_parameters(struct checker *c, const struct check_scope *at)
     enum { PARAMETERS_MAX = 512, BYTES_MAX = 256 * 1024 };
     size_t total = 0;
     check_max_items(c, "parameters", at->value, PARAMETERS_MAX);
-    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it);) {
+    mp_each(it, at->value) {
         if (!it.key.n) check_invalid_str(c, "parameters", it.key, "field can not be empty.");
         total += it.key.n + mp_str(it.value).n;
     }
@@ -372,10 +372,10 @@ void check_class_parameters(struct checker *c, const struct check_scope *at)
 static uint64_t topology_hash(struct mp term)
 {
     uint64_t sum = 0;
-    for (struct mp_iter it = mp_items(mp_get(term, "matchLabelExpressions")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(term, "matchLabelExpressions")) {
         struct str key = mp_str(mp_get(it.value, "key"));
         uint64_t parts[2] = {hash_bytes(key.p, key.n), 0};
-        for (struct mp_iter value = mp_items(mp_get(it.value, "values")); mp_iter_next(&value);)
+        mp_each(value, mp_get(it.value, "values"))
             parts[1] += hash_bytes(value.value.raw.p, value.value.raw.n);
         sum += hash_bytes(parts, sizeof parts);
     }

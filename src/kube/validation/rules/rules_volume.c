@@ -158,7 +158,7 @@ check_fn check_flex_options;
 void check_flex_options(struct checker *c, const struct check_scope *at)
 {
     static const char *const reserved[] = {".kubernetes.io", ".k8s.io"};
-    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it);) {
+    mp_each(it, at->value) {
         const char *slash = it.key.n ? memchr(it.key.p, '/', it.key.n) : NULL;
         size_t n = slash ? (size_t)(slash - it.key.p) : it.key.n;
         mem_auto char *domain = mem_printf(".%.*s", (int)n, n ? it.key.p : "");
@@ -219,7 +219,7 @@ void check_claim_template_metadata(struct checker *c, const struct check_scope *
     size_t mark = path_field(&c->path, STR("metadata"));
     check_annotations(c, mp_get(at->value, "annotations"));
     check_labels(c, "labels", mp_get(at->value, "labels"));
-    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it);) {
+    mp_each(it, at->value) {
         if (str_is(it.key, "labels") || str_is(it.key, "annotations") || check_empty(it.value))
             continue;
         mem_auto char *sub = mem_strndup(it.key.p, it.key.n);

@@ -97,7 +97,7 @@ static bool put_scalar(struct mp value, struct buf *text)
 /* Joins the items of a list, or the pairs of a map as KEY=VALUE. */
 static bool put_joined(struct mp items, char separator, struct buf *text)
 {
-    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);) {
+    mp_each(it, items) {
         if (text->len) buf_putc(text, separator);
         if (it.map) buf_printf(text, "%.*s=", STR_ARGS(it.key));
         if (!put_scalar(it.value, text)) return false;

@@ -99,8 +99,7 @@ static void put_sorted_value(struct mp value, struct buf *out);
 static void put_sorted_map(struct mp map, struct buf *out)
 {
     buf_auto struct buf array = BUF_INIT;
-    for (struct mp_iter it = mp_items(map); mp_iter_next(&it);)
-        buf_append(&array, &it.key, sizeof it.key);
+    mp_each(it, map) buf_append(&array, &it.key, sizeof it.key);
     const struct str *keys = (const void *)array.data;
     mp_put_map(out, map.count);
     for (size_t i = 0, count = setting_sort_texts(&array); keys && i < count; i++) {
@@ -116,8 +115,7 @@ static void put_sorted_value(struct mp value, struct buf *out)
         put_sorted_map(value, out);
     } else if (value.type == MP_ARRAY) {
         mp_put_array(out, value.count);
-        for (struct mp_iter it = mp_items(value); mp_iter_next(&it);)
-            put_sorted_value(it.value, out);
+        mp_each(it, value) put_sorted_value(it.value, out);
     } else if (mp_i64(value, 1) == 0) {
         mp_put_int(out, 0); /* The sign of -0.0 would not survive JSON. */
     } else {

@@ -44,7 +44,7 @@ int stored_settings_read(struct str packed, struct stored_settings *out, struct 
     if (!mp_valid(packed.p, packed.n) || entries.type != MP_MAP)
         return error_set(err, E_CORRUPT, "they are malformed");
     out->version = (uint64_t)mp_i64(mp_get(root, "version"), 0);
-    for (struct mp_iter it = mp_items(entries); mp_iter_next(&it);) {
+    mp_each(it, entries) {
         enum setting which = setting_find(it.key);
         if (which < SETTING_COUNT)
             stored_read_entry(it.value, which, out);

@@ -60,7 +60,7 @@ static int find_named(struct mp root, const char *what, struct mp name, struct m
 {
     mem_auto char *list = mem_printf("%ss", what);
     if (name.type == MP_END || name.type == MP_NIL || mp_is(name, "")) return 0;
-    for (struct mp_iter it = mp_items(mp_get(root, list)); mp_iter_next(&it);) {
+    mp_each(it, mp_get(root, list)) {
         if (!mp_same(mp_get(it.value, "name"), name)) continue;
         *out = mp_get(it.value, what);
         return 0;

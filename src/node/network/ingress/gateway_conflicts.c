@@ -32,7 +32,7 @@ static void notice_hidden_routes(const struct gateway_host *h, const struct path
 
 static bool only_redirects_to_https(struct mp rule)
 {
-    for (struct mp_iter it = mp_items(mp_get(rule, "filters")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(rule, "filters")) {
         struct mp redirect = mp_get(it.value, "requestRedirect");
         if (mp_is(mp_get(redirect, "scheme"), "https"))
             return mp_get(redirect, "hostname").type != MP_STR &&

@@ -51,7 +51,7 @@ void end_line(struct rule_writer *w, const char *more)
 
 static void put_headers(struct rule_writer *w, struct mp pairs, const char *verb)
 {
-    for (struct mp_iter it = mp_items(pairs); mp_iter_next(&it);) {
+    mp_each(it, pairs) {
         buf_printf(w->out, "  %s ", verb);
         put_word(w->out, mp_str(mp_get(it.value, "name")), false);
         buf_putc(w->out, ' ');
@@ -66,7 +66,7 @@ static void put_modifier(struct rule_writer *w, struct mp modifier, bool respons
                 response ? "http-response set-header" : "http-request set-header");
     put_headers(w, mp_get(modifier, "add"),
                 response ? "http-response add-header" : "http-request add-header");
-    for (struct mp_iter it = mp_items(mp_get(modifier, "remove")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(modifier, "remove")) {
         buf_printf(w->out, "  http-re%s del-header ", response ? "sponse" : "quest");
         put_word(w->out, mp_str(it.value), false);
         end_line(w, "");
@@ -133,7 +133,7 @@ static void put_rewrite(struct rule_writer *w, const struct rule_action *a, stru
 void put_filters(struct rule_writer *w, const struct rule_action *a, struct mp filters)
 {
     struct mp redirect = {0};
-    for (struct mp_iter it = mp_items(filters); mp_iter_next(&it);) {
+    mp_each(it, filters) {
         struct mp type = mp_get(it.value, "type");
         if (mp_is(type, "RequestHeaderModifier"))
             put_modifier(w, mp_get(it.value, "requestHeaderModifier"), false);
@@ -149,7 +149,7 @@ void put_filters(struct rule_writer *w, const struct rule_action *a, struct mp f
 
 bool has_redirect(struct mp filters)
 {
-    for (struct mp_iter it = mp_items(filters); mp_iter_next(&it);)
+    mp_each(it, filters)
         if (mp_is(mp_get(it.value, "type"), "RequestRedirect")) return true;
     return false;
 }

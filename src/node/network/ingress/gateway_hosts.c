@@ -117,11 +117,10 @@ void host_add_rules(struct gateway_host *h, const struct view_gateway *route, un
     /* The route was already added through another Gateway. */
     if (h->count && h->matches[h->count - 1].route == route) return;
     struct mp rules = mp_get(doc_root(route->spec), "rules");
-    for (struct mp_iter r = mp_items(rules); mp_iter_next(&r);) {
+    mp_each(r, rules) {
         struct mp matches = mp_get(r.value, "matches");
         if (!matches.count) add_match(h, route, r.value, (struct mp){0}, order++);
-        for (struct mp_iter m = mp_items(matches); mp_iter_next(&m);)
-            add_match(h, route, r.value, m.value, order++);
+        mp_each(m, matches) add_match(h, route, r.value, m.value, order++);
     }
 }
 

@@ -36,7 +36,7 @@ static void grants_read(struct view_lookup *f)
     const struct view_gateway *g;
     for (size_t i = 0; (g = view_next_gateway(f->view, NETWORK_GRANT, &i));) {
         struct mp spec = doc_root(g->spec);
-        for (struct mp_iter to = mp_items(mp_get(spec, "to")); mp_iter_next(&to);) {
+        mp_each(to, mp_get(spec, "to")) {
             mem_grow(f->grants, f->grant_count, f->grant_cap, 16);
             f->grants[f->grant_count++] =
                 (struct grant){istr_str(g->ns), mp_str(mp_get(to.value, "name")), spec};

@@ -25,8 +25,7 @@ struct builder {
 static unsigned count_matches(const struct view_gateway *route)
 {
     unsigned n = 0;
-    for (struct mp_iter r = mp_items(mp_get(doc_root(route->spec), "rules")); mp_iter_next(&r);)
-        n += mp_get(r.value, "matches").count + 1;
+    mp_each(r, mp_get(doc_root(route->spec), "rules")) n += mp_get(r.value, "matches").count + 1;
     return n;
 }
 
@@ -111,7 +110,7 @@ static void add_route(struct builder *b, const struct view_gateway *route, unsig
 {
     struct mp spec = doc_root(route->spec);
     if (route_check(spec).reason) return;
-    for (struct mp_iter it = mp_items(mp_get(spec, "parentRefs")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(spec, "parentRefs")) {
         const struct gateway *g = parent_of(b, route, it.value);
         struct gateway_fault why;
         if (!g) continue;
@@ -126,8 +125,7 @@ static void add_route(struct builder *b, const struct view_gateway *route, unsig
 static void add_certificates(struct builder *b, const struct gateway *g,
                              const struct gateway_listener *l)
 {
-    for (struct mp_iter it = mp_items(mp_path(l->spec, "tls.certificateRefs"));
-         mp_iter_next(&it);) {
+    mp_each(it, mp_path(l->spec, "tls.certificateRefs")) {
         struct gateway_reference r = certificate_reference(istr_str(g->object->ns), it.value);
         routes_add_certificate(b->routes, &g->object->entry, l->proxy_port, r.ns, r.name,
                                l->hostname);
@@ -159,8 +157,7 @@ static bool is_served_here(struct view *v, const struct view_gateway *gateway)
 {
     const struct view_node *own = view_find_node(v, istr_str(view_own_node(v)));
     bool asks = false;
-    for (struct mp_iter it = mp_items(mp_get(doc_root(gateway->spec), "addresses"));
-         mp_iter_next(&it);) {
+    mp_each(it, mp_get(doc_root(gateway->spec), "addresses")) {
         struct str value = mp_str(mp_get(it.value, "value"));
         struct ip ip;
         if (!value.n) continue;

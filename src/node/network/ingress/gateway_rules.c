@@ -25,7 +25,7 @@ enum {
 static unsigned put_conditions(struct buf *out, unsigned match, unsigned number, struct mp pairs,
                                const char *fetch, const char *converter)
 {
-    for (struct mp_iter it = mp_items(pairs); mp_iter_next(&it);) {
+    mp_each(it, pairs) {
         buf_printf(out, "  acl c%u.%u '%s(", match, number++, fetch);
         put_text(out, mp_str(mp_get(it.value, "name")), false);
         buf_printf(out, ")%s' -m str -- ", converter);
@@ -183,14 +183,14 @@ static void put_backends(struct rule_writer *w, const struct rule_action *a)
     struct mp backends = mp_get(a->rule, "backendRefs");
     size_t rule_end = strlen(w->when); /* Each backend adds its condition to that of the rule. */
     int64_t total = 0, from = 0;
-    for (struct mp_iter it = mp_items(backends); mp_iter_next(&it);) total += weight_of(it.value);
+    mp_each(it, backends) total += weight_of(it.value);
     if (!total) put_refusal(w, 500, "this rule of the HTTPRoute has no backend");
     if (!total) return;
     if (backends.count > 1) {
         buf_printf(w->out, "  http-request set-var(txn.n) rand(%" PRId64 ")", total);
         end_line(w, "");
     }
-    for (struct mp_iter it = mp_items(backends); mp_iter_next(&it);) {
+    mp_each(it, backends) {
         int64_t to = from + weight_of(it.value);
         if (to == from) continue;
         if (backends.count > 1)

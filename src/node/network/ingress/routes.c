@@ -153,11 +153,11 @@ bool routes_skip_refused(struct routes *r, const struct map *refusals, const str
 static void put_certificates(struct route_writer *w, struct mp spec)
 {
     struct mp tls = mp_get(spec, "tls");
-    for (struct mp_iter it = mp_items(tls); mp_iter_next(&it);) {
+    mp_each(it, tls) {
         struct str secret = mp_str(mp_get(it.value, "secretName"));
         struct buf buf_auto hosts = BUF_INIT;
         if (!secret.n) continue;
-        for (struct mp_iter h = mp_items(mp_get(it.value, "hosts")); mp_iter_next(&h);) {
+        mp_each(h, mp_get(it.value, "hosts")) {
             if (hosts.len) buf_putc(&hosts, ' ');
             put_host(&hosts, mp_str(h.value));
         }
@@ -179,14 +179,14 @@ static void put_ingress(struct route_writer *w, const struct view_ingress *i)
 {
     struct mp spec = doc_root(i->spec), other = mp_get(spec, "defaultBackend");
     w->ingress = i;
-    for (struct mp_iter r = mp_items(mp_get(spec, "rules")); mp_iter_next(&r);) {
+    mp_each(r, mp_get(spec, "rules")) {
         struct str host = mp_str(mp_get(r.value, "host"));
         struct mp paths = mp_path(r.value, "http.paths");
-        for (struct mp_iter p = mp_items(paths); mp_iter_next(&p);)
+        mp_each(p, paths)
             put_route(w, host, path_of(p.value), mp_is(mp_get(p.value, "pathType"), "Exact"),
                       mp_get(p.value, "backend"));
     }
-    for (struct mp_iter r = mp_items(mp_get(spec, "rules")); mp_iter_next(&r);)
+    mp_each(r, mp_get(spec, "rules"))
         if (other.type == MP_MAP)
             put_route(w, mp_str(mp_get(r.value, "host")), STR("/"), false, other);
     if (other.type == MP_MAP) put_route(w, STR(""), STR("/"), false, other);

@@ -41,7 +41,7 @@ static bool read_block(struct mp block, struct policy_peer *p)
     struct mp except = mp_get(block, "except");
     if (!ip_range_parse(mp_str(mp_get(block, "cidr")), &p->range)) return false;
     p->except = mem_zalloc((item_count(except) + 1) * sizeof *p->except);
-    for (struct mp_iter it = mp_items(except); mp_iter_next(&it);)
+    mp_each(it, except)
         if (ip_range_parse(mp_str(it.value), &p->except[p->except_count])) p->except_count++;
     return true;
 }
@@ -79,10 +79,9 @@ static bool read_rule(struct str ns, struct mp rule, enum policy_direction d, st
     struct mp peers = mp_get(rule, peer_names[d]), ports = mp_get(rule, "ports");
     *r = (struct policy_rule){.peers = mem_zalloc((item_count(peers) + 1) * sizeof *r->peers),
                               .ports = mem_zalloc((item_count(ports) + 1) * sizeof *r->ports)};
-    for (struct mp_iter it = mp_items(peers); mp_iter_next(&it);)
+    mp_each(it, peers)
         if (read_peer(ns, it.value, &r->peers[r->peer_count])) r->peer_count++;
-    for (struct mp_iter it = mp_items(ports); mp_iter_next(&it);)
-        r->ports[r->port_count++] = read_port(it.value);
+    mp_each(it, ports) r->ports[r->port_count++] = read_port(it.value);
     join_keys(r);
     return r->peer_count || !item_count(peers);
 }
@@ -116,7 +115,7 @@ struct policy_spec *policy_spec_new(struct str ns, struct mp spec)
         struct mp rules = mp_get(spec, rule_names[d]);
         s->isolates[d] = isolates(spec, d);
         s->rules[d] = mem_zalloc((item_count(rules) + 1) * sizeof *s->rules[d]);
-        for (struct mp_iter it = mp_items(rules); mp_iter_next(&it);) {
+        mp_each(it, rules) {
             struct policy_rule *r = &s->rules[d][s->rule_counts[d]];
             if (read_rule(ns, it.value, d, r))
                 s->rule_counts[d]++;

@@ -16,7 +16,7 @@ static struct ip *parse_balancer_ips(struct mp list, unsigned *count)
     *count = 0;
     if (!item_count(list)) return NULL;
     struct ip *ips = mem_zalloc(list.count * sizeof *ips);
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+    mp_each(it, list) {
         bool proxied = mp_is(mp_get(it.value, "ipMode"), "Proxy");
         if (!proxied && ip_parse(mp_str(mp_get(it.value, "ip")), &ips[*count])) ++*count;
     }
@@ -29,7 +29,7 @@ static struct view_port *parse_ports(struct mp list, unsigned *count)
     *count = 0;
     if (!item_count(list)) return NULL;
     struct view_port *ports = mem_zalloc(list.count * sizeof *ports);
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
+    mp_each(it, list)
         if (network_port_read(it.value, &port))
             ports[(*count)++] = (struct view_port){.name = istr_get(port.name),
                                                    .protocol = port.protocol,
@@ -121,8 +121,7 @@ static const istr *put_names(struct mp list, istr **at)
 {
     if (!item_count(list)) return NULL;
     istr *first = *at;
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
-        *(*at)++ = istr_get(mp_str(it.value));
+    mp_each(it, list) *(*at)++ = istr_get(mp_str(it.value));
     *(*at)++ = NULL;
     return first;
 }
@@ -133,8 +132,7 @@ static void parse_endpoints(struct view_slice *s, struct network_slice all)
     uint32_t node_count = 0;
     measure_info(all, &text_size, &name_count);
     istr *nodes = mem_zalloc((all.node_names.count + 1) * sizeof *nodes);
-    for (struct mp_iter it = mp_items(all.node_names); mp_iter_next(&it);)
-        nodes[node_count++] = istr_get(mp_str(it.value));
+    mp_each(it, all.node_names) nodes[node_count++] = istr_get(mp_str(it.value));
     char *text = s->hostnames = mem_alloc(text_size + 1);
     istr *names = s->hints = mem_alloc((name_count + 1) * sizeof *names);
     s->endpoints = mem_zalloc((all.endpoint_count + 1) * sizeof *s->endpoints);

@@ -55,7 +55,7 @@ static void ask_for_members(const char *api, struct tls_config *tls, const char 
     const struct mp list = mp_read_buf(&answer), members = mp_get(list, "members");
     const bool settles =
         members.type == MP_ARRAY && (mp_str(mp_get(list, "leader")).n || members.count == 2);
-    for (struct mp_iter it = mp_items(members); mp_iter_next(&it);) {
+    mp_each(it, members) {
         if (!mp_is(mp_get(it.value, "name"), name)) continue;
         r->is_alive |= mp_bool(mp_get(it.value, "up"), false);
         if (!r->address || (settles && !r->is_settled))
@@ -155,7 +155,7 @@ bool presence_node_runs_here(const struct machine *m, struct mp node)
 {
     if (condition_is_true(mp_path(node, "status.conditions"), STR("AgentConflict"))) return false;
     bool has_address = str_is(str_of(options_file_get(&m->node.options, "--driver")), "sim");
-    for (struct mp_iter it = mp_items(mp_path(node, "status.addresses")); mp_iter_next(&it);)
+    mp_each(it, mp_path(node, "status.addresses"))
         has_address |= mp_is(mp_get(it.value, "type"), "InternalIP") &&
                        is_local_host(mp_str(mp_get(it.value, "address")));
     return has_address && !node_has_other_boot(node) && service_runs(m, &m->node);

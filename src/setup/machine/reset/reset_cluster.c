@@ -171,7 +171,7 @@ static void ask_about_sites(const struct reset_cluster *c, const struct site_vie
         candidate->failure = "its log has diverged from this master's";
     if (relation != BRANCH_SAME && relation != BRANCH_DESCENDANT) return;
     bool follows = mp_bool(mp_get(sites, "follows"), false);
-    for (struct mp_iter it = mp_items(mp_get(sites, "masters")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(sites, "masters")) {
         if (!mp_bool(mp_get(it.value, "serves"), false)) continue;
         if (follows && mp_bool(mp_get(it.value, "self"), false)) heard->copy = api;
         if (follows || heard->is_superseded || !mp_is(mp_get(it.value, "role"), "leader")) continue;

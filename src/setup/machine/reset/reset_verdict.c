@@ -10,7 +10,7 @@ struct member_tally {
 
 static void tally_members(const struct membership_view *v, struct member_tally *t)
 {
-    for (struct mp_iter it = mp_items(mp_get(v->masters, "members")); mp_iter_next(&it);) {
+    mp_each(it, mp_get(v->masters, "members")) {
         struct str name = mp_str(mp_get(it.value, "name"));
         if (str_is(name, v->name)) t->own = it.value;
         if (str_is(name, v->name) || !mp_bool(mp_get(it.value, "votes"), false)) continue;

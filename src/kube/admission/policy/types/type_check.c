@@ -41,7 +41,7 @@ static void add_kind(struct type_checker *c, const struct kind_version *v)
 
 static bool has_wildcard(struct mp list)
 {
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
+    mp_each(it, list)
         if (mp_is(it.value, "*")) return true;
     return false;
 }
@@ -51,9 +51,9 @@ static void add_rule(struct type_checker *c, struct mp rule)
 {
     struct mp groups = mp_get(rule, "apiGroups"), versions = mp_get(rule, "apiVersions");
     if (has_wildcard(groups) || has_wildcard(versions)) return;
-    for (struct mp_iter g = mp_items(groups); mp_iter_next(&g);)
-        for (struct mp_iter v = mp_items(versions); mp_iter_next(&v);)
-            for (struct mp_iter r = mp_items(mp_get(rule, "resources")); mp_iter_next(&r);) {
+    mp_each(g, groups)
+        mp_each(v, versions)
+            mp_each(r, mp_get(rule, "resources")) {
                 struct str name = mp_str(r.value);
                 bool plain = name.n && !memchr(name.p, '/', name.n) && !memchr(name.p, '*', name.n);
                 if (c->count == KINDS_MAX) return;
@@ -108,9 +108,7 @@ static void prepare(struct type_checker *c, struct mp spec)
 {
     struct mp param_kind = mp_get(spec, "paramKind");
     bool has_params = param_kind.type == MP_MAP;
-    for (struct mp_iter it = mp_items(mp_path(spec, "matchConstraints.resourceRules"));
-         mp_iter_next(&it);)
-        add_rule(c, it.value);
+    mp_each(it, mp_path(spec, "matchConstraints.resourceRules")) add_rule(c, it.value);
     qsort(c->kinds, c->count, sizeof(struct kind_version *), by_name);
     for (unsigned i = 0; i < c->count; i++) {
         struct variables variables;
