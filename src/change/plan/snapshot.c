@@ -173,8 +173,8 @@ static struct doc *snapshot_pod_outline(struct object *pod)
     }
     if (!pod_is_ready(pod) || !mp_is(mp_get(body_controller(pod->body), "kind"), "ReplicaSet"))
         return edit_field(pod->body, FIELD_REMOVED("metadata.managedFields"));
-    pod_each_container(it, object_root(pod))
-        record_list_add(is_main ? &containers : &init,
+    pod_each_container(it, object_field(pod, "spec"))
+        record_list_add(it.list == CONTAINERS_INIT ? &init : &containers,
                         RECORD(FIELD_COPY("restartPolicy", it.value), FIELD_COPY("name", it.value),
                                FIELD_COPY("image", it.value), FIELD_COPY("resources", it.value),
                                FIELD_COPY("ports", it.value)));

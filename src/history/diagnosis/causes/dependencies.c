@@ -299,9 +299,9 @@ static struct suspect tie_to(const struct analysis *a, const struct object *othe
         return LINK(FACT_SERVER, "%s shares a volume with the failing pods");
     if (other->node != s->pod->node) return LINK(0, NULL);
     pod_each_port(it, object_root(other)) has_port |= value_int(it.value, "hostPort", 0) > 0;
-    pod_each_container(c, object_root(other))
+    pod_each_container(c, object_field(other, "spec"))
         is_privileged |= mp_bool(mp_path(c.value, "securityContext.privileged"), false);
-    pod_each_container(c, object_root(s->pod))
+    pod_each_container(c, object_field(s->pod, "spec"))
         has_limit |= value_str(c.value, "resources.limits.memory").n > 0;
     if (has_port && text_has(object_field(s->pod, "spec").raw,
                              "status.hostIP|spec.nodeName|hostNetwork|nameservers"))

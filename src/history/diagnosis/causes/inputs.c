@@ -24,7 +24,7 @@ static void inputs_read_text(struct analysis *a, struct pod_inputs *p)
     buf_auto struct buf text = BUF_INIT;
     pod_put_text(a->window, p->pod, p->ns, a->onset, false, &text);
     p->text = str_of(arena_text(a->window->arena, buf_str(&text)));
-    pod_each_container(c, p->pod)
+    pod_each_container(c, mp_get(p->pod, "spec"))
         if (!p->failing || str_eq(a->symptom->container, value_str(c.value, "name")))
             p->is_script =
                 text_has_phrase(mp_str(mp_at(mp_get(c.value, "command"), 0)), "sh|bash") &&
@@ -289,7 +289,7 @@ static void compare_digests(const struct comparison *c)
     enum { SHOWN_DIGITS = 12 };
     const struct pod_inputs *p = c->ctx;
     struct analysis *a = c->analysis;
-    pod_each_container(it, p->pod) {
+    pod_each_container(it, mp_get(p->pod, "spec")) {
         struct str name = value_str(it.value, "name");
         struct str old = container_digest(p->good, name), new = container_digest(p->failing, name);
         mem_auto char *path = mem_printf("ontainers[name=%.*s].image\n", STR_ARGS(name));

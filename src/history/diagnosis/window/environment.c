@@ -79,7 +79,7 @@ struct variable_difference *environment_compare(struct window *w, struct pod_sta
     struct environment sides[] = {{w, .start = before}, {w, .start = after}};
     struct variable_difference *list = NULL;
     for (int side = 0; side < 2; side++)
-        pod_each_container(c, object_root(sides[side].start.pod))
+        pod_each_container(c, object_field(sides[side].start.pod, "spec"))
             environment_add_container(&sides[side], c.value);
     for (int side = 0; side < 2; side++)
         for (size_t at = 0; at < sides[side].keys.len; at += sizeof(struct str)) {

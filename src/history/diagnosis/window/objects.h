@@ -4,6 +4,7 @@
 #include "history/diagnosis/window/recorded.h"
 #include "history/diagnosis/window/words.h"
 #include "kube/apply/difference.h"
+#include "proto/object/containers.h"
 
 #define ACCOUNT_PREFIX "system:serviceaccount:"
 
@@ -56,9 +57,6 @@ struct mp timeline_template(struct window *w, struct timeline *t, uint64_t revis
 /* Returns a template whose images, commands, variables and annotations may be those of another version. */
 struct mp timeline_pod_shape(struct window *w, struct timeline *t, uint64_t revision);
 int64_t object_wanted_pods(const struct object *o);
-#define pod_each_container(c, pod)                                                                 \
-    for (int is_main = 0; is_main < 2; is_main++)                                                  \
-        mp_path_each(c, pod, is_main ? "spec.containers" : "spec.initContainers")
 struct str pod_account(struct mp pod);
 /* Returns the node that the pod is bound to, or NULL. */
 struct timeline *pod_node(struct window *w, const struct object *pod);

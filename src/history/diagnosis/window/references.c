@@ -29,7 +29,7 @@ void pod_put_text(struct window *w, struct mp pod, struct str ns, uint64_t revis
                   bool with_secrets, struct buf *out)
 {
     struct timelines configs = {0};
-    pod_each_container(c, pod) {
+    pod_each_container(c, mp_get(pod, "spec")) {
         mp_each(it, c.value)
             if (text_has(it.key, "command|args|Probe|lifecycle|workingDir"))
                 value_put_text(it.value, out);
@@ -222,7 +222,7 @@ static void add_key_use(void *search, const struct named_reference *r)
 struct key_use pod_key_use(struct mp pod, struct str text, const struct timeline *t, struct str key)
 {
     struct key_search s = {.config = t, .text = text, .key = key};
-    pod_each_container(c, pod) {
+    pod_each_container(c, mp_get(pod, "spec")) {
         s.container = c.value;
         references_in_container(c.value, add_key_use, &s);
         mp_path_each(it, pod, "spec.volumes") {
