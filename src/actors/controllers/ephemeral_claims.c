@@ -2,11 +2,11 @@
  * (volumes[].ephemeral.volumeClaimTemplate). Each claim is owned by its pod, so the garbage collector deletes it with
  * the pod. */
 #include "actors/controllers/common/checked_create.h"
-#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/recorder.h"
 #include "base/mem.h"
 #include "proto/object/object_fields.h"
+#include "proto/object/owners.h"
 #include "proto/object/pod.h"
 #include "proto/object/pod_traits.h"
 

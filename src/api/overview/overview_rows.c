@@ -1,9 +1,9 @@
 #include "api/overview/overview_rows.h"
 
-#include "actors/controllers/common/object_body.h"
 #include "base/mem.h"
 #include "proto/codec/json.h"
 #include "proto/object/condition.h"
+#include "proto/object/owners.h"
 #include "proto/record/record.h"
 
 #include <stdio.h>

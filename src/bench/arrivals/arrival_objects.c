@@ -2,6 +2,7 @@
 
 #include "actors/scheduler/pods/resources.h"
 #include "base/mem.h"
+#include "proto/object/owners.h"
 #include "proto/record/record.h"
 #include "proto/scalar/names.h"
 #include "proto/scalar/quantity.h"
@@ -228,12 +229,11 @@ static void reduce_ports(struct mp containers, bool only_sidecars, struct record
  * because a garbage collector would delete the pods of an owner that it can look up and does not find. */
 static void reduce_owner(struct mp metadata, struct record_list *owners)
 {
-    mp_each(it, mp_get(metadata, "ownerReferences"))
-        if (mp_bool(mp_get(it.value, "controller"), false))
-            record_list_add(owners,
-                            RECORD(FIELD_TEXT("apiVersion", "bench.logship/v1"),
-                                   FIELD_TEXT("kind", "Owner"), FIELD_COPY("name", it.value),
-                                   FIELD_COPY("uid", it.value), FIELD_BOOL("controller", true)));
+    struct mp owner = owners_controller(mp_get(metadata, "ownerReferences"));
+    if (owner.type == MP_END) return;
+    record_list_add(owners, RECORD(FIELD_TEXT("apiVersion", "bench.logship/v1"),
+                                   FIELD_TEXT("kind", "Owner"), FIELD_COPY("name", owner),
+                                   FIELD_COPY("uid", owner), FIELD_BOOL("controller", true)));
 }
 
 static void reduce_pod(struct arrivals *a, struct arrival_source from, struct arrival_template *t,

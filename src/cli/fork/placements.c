@@ -1,10 +1,10 @@
 #include "cli/fork/placements.h"
 
-#include "actors/controllers/common/object_body.h"
 #include "base/intern.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/printable.h"
+#include "proto/object/owners.h"
 #include "proto/object/pod.h"
 #include "terminal/grid.h"
 

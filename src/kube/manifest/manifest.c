@@ -15,13 +15,6 @@ struct api_type api_type_of_kind(const struct kind *kind)
                              .namespaced = kind->namespaced};
 }
 
-struct mp object_controller(struct mp object)
-{
-    mp_each(it, mp_path(object, "metadata.ownerReferences"))
-        if (mp_bool(mp_get(it.value, "controller"), false)) return it.value;
-    return (struct mp){0};
-}
-
 bool manifest_job_is_finished(struct mp job)
 {
     mp_each(it, mp_path(job, "status.conditions")) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "proto/codec/mp.h"
+#include "proto/object/owners.h"
 
 struct api_type {
     /* The resource name qualified by its group, such as "pods" or "deployments.apps". */
@@ -17,8 +18,6 @@ struct kind;
 /* Returns the type of a built-in kind in its preferred version. */
 struct api_type api_type_of_kind(const struct kind *kind);
 
-/* Returns the object's owner reference to its controller, or MP_END if it has none. */
-struct mp object_controller(struct mp object);
 bool manifest_job_is_finished(struct mp job);
 /* Returns whether the object is a pod or a Job that has run to its end. */
 bool manifest_has_ended(const struct api_type *t, struct mp object);

@@ -2,6 +2,7 @@
 #include "base/mem.h"
 #include "kube/table/table_layout.h"
 #include "proto/object/condition.h"
+#include "proto/object/owners.h"
 #include "proto/scalar/timefmt.h"
 
 void cell_ready(struct table_row *r)
@@ -14,14 +15,14 @@ void cell_ready(struct table_row *r)
 void cell_controller(struct table_row *r)
 {
     struct buf text buf_auto = BUF_INIT;
-    mp_each(it, table_body(r, "metadata.ownerReferences")) {
-        struct str version = mp_str(mp_get(it.value, "apiVersion")), group;
-        if (!mp_bool(mp_get(it.value, "controller"), false) || text.len) continue;
-        table_put_lower(&text, mp_str(mp_get(it.value, "kind")));
+    struct mp owner = owners_controller(table_body(r, "metadata.ownerReferences"));
+    if (owner.type != MP_END) {
+        struct str version = mp_str(mp_get(owner, "apiVersion")), group;
+        table_put_lower(&text, mp_str(mp_get(owner, "kind")));
         if (version.n && memchr(version.p, '/', version.n) && str_split(&version, '/', &group))
             buf_printf(&text, ".%.*s", STR_ARGS(group));
         buf_putc(&text, '/');
-        table_put_text(&text, mp_get(it.value, "name"));
+        table_put_text(&text, mp_get(owner, "name"));
     }
     table_cell_buf(r, &text, "<none>");
 }

@@ -5,23 +5,13 @@
 #include "node/host/mounts.h"
 #include "node/volumes/volumes_internal.h"
 #include "proto/node/local_path.h"
+#include "proto/object/owners.h"
 #include "proto/object/pod.h"
 #include "proto/scalar/names.h"
 
 #include <sys/stat.h>
 
 /* --- the claim and its volume --- */
-
-static bool is_owned_by(struct mp object, struct str uid)
-{
-    mp_each(it, mp_path(object, "metadata.ownerReferences")) {
-        if (mp_bool(mp_get(it.value, "controller"), false) &&
-            str_eq(mp_str(mp_get(it.value, "uid")), uid)) {
-            return true;
-        }
-    }
-    return false;
-}
 
 static int fetch_claim(const struct volumes *v, struct str name, struct buf *claim,
                        struct error *err)
@@ -40,8 +30,8 @@ static int read_claim(const struct volumes *v, struct str name, bool ephemeral, 
 {
     int rc = fetch_claim(v, name, claim, err);
     if (rc < 0) return rc;
-    struct mp root = mp_read_buf(claim);
-    if (ephemeral && !is_owned_by(root, v->pod->uid)) {
+    struct mp root = mp_read_buf(claim), owner = object_controller(root);
+    if (ephemeral && (owner.type == MP_END || !str_eq(mp_str(mp_get(owner, "uid")), v->pod->uid))) {
         return error_set(err, E_CONFLICT, "not the ephemeral PVC for the pod");
     }
     if (mp_path(root, "metadata.deletionTimestamp").type == MP_STR) {

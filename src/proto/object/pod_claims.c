@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "proto/object/object_fields.h"
+#include "proto/object/owners.h"
 #include "proto/object/pod.h"
 #include "proto/scalar/names.h"
 
@@ -110,10 +111,7 @@ bool claim_owners_name_pod(struct mp owners, const struct uid *pod)
 {
     char uid[UID_TEXT];
     uid_text(pod, uid);
-    mp_each(it, owners)
-        if (mp_bool(mp_get(it.value, "controller"), false))
-            return mp_is(mp_get(it.value, "uid"), uid);
-    return false;
+    return mp_is(mp_get(owners_controller(owners), "uid"), uid);
 }
 
 bool claim_consumers_name_pod(struct mp reserved_for, const struct uid *pod)

@@ -1,7 +1,7 @@
 #include "recorder/changes/author.h"
 
-#include "actors/controllers/common/object_body.h"
 #include "base/mem.h"
+#include "proto/object/owners.h"
 #include "proto/object/pod.h"
 
 #define CONTROLLER(name)   "system:serviceaccount:kube-system:" name

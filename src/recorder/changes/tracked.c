@@ -1,9 +1,9 @@
 #include "recorder/changes/tracked.h"
 
-#include "actors/controllers/common/object_body.h"
 #include "base/mem.h"
 #include "proto/log/delta.h"
 #include "proto/log/listed_doc.h"
+#include "proto/object/owners.h"
 #include "proto/object/pod.h"
 
 /* A removed object is remembered for this long, because the garbage collector then deletes its dependents. */

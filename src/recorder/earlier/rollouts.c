@@ -5,6 +5,7 @@
 #include "kube/manifest/manifest.h"
 #include "kube/manifest/release_marks.h"
 #include "proto/object/edit.h"
+#include "proto/object/owners.h"
 #include "proto/record/record.h"
 #include "proto/scalar/timefmt.h"
 #include "recorder/earlier/evidence.h"

@@ -10,6 +10,7 @@
 #include "kube/validation/validate.h"
 #include "proto/object/condition.h"
 #include "proto/object/legacy_behavior.h"
+#include "proto/object/owners.h"
 #include "proto/object/pod.h"
 #include "proto/record/record.h"
 #include "proto/schema/device_kinds.h"

@@ -2,6 +2,7 @@
 #include "actors/admission/quotas/quota.h"
 
 #include "proto/object/object_fields.h"
+#include "proto/object/owners.h"
 #include "proto/object/pod.h"
 #include "proto/object/pod_claims.h"
 
@@ -18,21 +19,13 @@ void quota_entry_find_classes(struct quota_entry *entry, struct world *w)
     m->classes = mp_read_buf(&entry->classes);
 }
 
-static bool claim_controller(const struct doc *body, struct uid *out)
-{
-    mp_each(it, doc_path(body, "metadata.ownerReferences"))
-        if (mp_bool(mp_get(it.value, "controller"), false))
-            return uid_parse(mp_str(mp_get(it.value, "uid")), out);
-    return false;
-}
-
 /* Anybody can write the annotation and the owner. The name ensures that a pod's requests cover only one claim. */
 static bool claim_is_for_resources_of(const struct object *pod, struct str name,
                                       const struct doc *body)
 {
     char space[GENERATED_CLAIM_NAME];
     struct uid owner;
-    return !pod_is_finished(pod) && claim_controller(body, &owner) &&
+    return !pod_is_finished(pod) && body_controller_uid(body, &owner) &&
            uid_equal(&owner, &pod->id->uid) &&
            mp_is(mp_get(doc_path(body, "metadata.annotations"), EXTENDED_CLAIM_ANNOTATION),
                  "true") &&
@@ -43,7 +36,7 @@ const struct object *quota_claim_owner(struct world *w, const struct kind *kind,
                                        struct str name, const struct doc *body)
 {
     struct uid uid;
-    if (kind != kind_resourceclaim || !claim_controller(body, &uid)) return NULL;
+    if (kind != kind_resourceclaim || !body_controller_uid(body, &uid)) return NULL;
     const struct actor *a = world_by_uid(w, &uid);
     bool is_pod = a && a->object && a->kind == kind_pod && a->ns == ns;
     return is_pod && claim_is_for_resources_of(a->object, name, body) ? a->object : NULL;

@@ -5,6 +5,7 @@
 #include "actors/controllers/common/pods.h"
 #include "base/mem.h"
 #include "proto/object/finalizers.h"
+#include "proto/object/owners.h"
 
 #include <assert.h>
 

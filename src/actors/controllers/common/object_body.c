@@ -1,6 +1,7 @@
 #include "actors/controllers/common/object_body.h"
 
 #include "proto/object/object_fields.h"
+#include "proto/object/owners.h"
 #include "proto/scalar/names.h"
 
 #include <stdio.h>
@@ -18,19 +19,6 @@ void body_generate_name(struct system *s, struct str prefix, char *out, size_t s
     host->random(host, random, sizeof random);
     name_suffix(random, suffix);
     snprintf(out, size, "%.*s%s", STR_ARGS(prefix), suffix);
-}
-
-struct mp body_controller(const struct doc *body)
-{
-    struct mp owners = doc_path(body, "metadata.ownerReferences");
-    mp_each(it, owners)
-        if (mp_bool(mp_get(it.value, "controller"), false)) return it.value;
-    return (struct mp){0};
-}
-
-bool body_controller_uid(const struct doc *body, struct uid *out)
-{
-    return owner_reference_uid(body_controller(body), out);
 }
 
 bool body_has_owner(const struct doc *body, const struct object *owner)

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/system/system.h"
+#include "proto/object/owners.h"
 
 /* Returns a new body that consists of {"metadata": {}}. */
 struct doc *body_empty(void);
@@ -13,19 +14,9 @@ void body_generate_name(struct system *s, struct str prefix, char *out, size_t s
 
 /* --- metadata.ownerReferences --- */
 
-/* Returns the owner reference that is marked as the controller, or MP_END if there is none. An object has at most
- * one. */
-struct mp body_controller(const struct doc *body);
-/* Stores the UID of the object's controller in `out`. Returns false if the object has no controller. */
-bool body_controller_uid(const struct doc *body, struct uid *out);
 /* Returns whether the body has an owner reference to `owner`, whether or not it is marked as the controller. */
 bool body_has_owner(const struct doc *body, const struct object *owner);
 /* These functions return a copy of the body with `owner` as its controller, or without any reference to `owner`. The
  * caller releases the result with doc_unref. */
 struct doc *body_with_controller(const struct doc *body, const struct object *owner);
 struct doc *body_without_owner(const struct doc *body, const struct object *owner);
-/* Parses the UID of an owner reference. Returns false if it is not in the format of Logship's UIDs. */
-static inline bool owner_reference_uid(struct mp reference, struct uid *out)
-{
-    return uid_parse(mp_str(mp_get(reference, "uid")), out);
-}

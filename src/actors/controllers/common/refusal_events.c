@@ -1,8 +1,8 @@
 #include "actors/controllers/common/refusal_events.h"
 
-#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/recorder.h"
 #include "base/mem.h"
+#include "proto/object/owners.h"
 #include "proto/schema/device_kinds.h"
 
 struct refusal_events {

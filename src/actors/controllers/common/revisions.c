@@ -1,12 +1,12 @@
 #include "actors/controllers/common/revisions.h"
 
 #include "actors/controllers/common/commands.h"
-#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/pod_template.h"
 #include "actors/controllers/common/work_batch.h"
 #include "actors/objects/world/legacy.h"
 #include "base/mem.h"
 #include "proto/object/object_fields.h"
+#include "proto/object/owners.h"
 
 #include <stdio.h>
 #include <stdlib.h>

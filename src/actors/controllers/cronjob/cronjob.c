@@ -6,13 +6,13 @@
  * to date. A run that started while the clock was ahead is taken back from the status, or it would hold up all runs
  * until that time. */
 #include "actors/controllers/common/commands.h"
-#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/cronjob/cron_runs.h"
 #include "actors/controllers/cronjob/cronjob_internal.h"
 #include "base/mem.h"
 #include "kube/defaults/defaults.h"
 #include "proto/log/age_record.h"
 #include "proto/object/object_fields.h"
+#include "proto/object/owners.h"
 #include "proto/scalar/timefmt.h"
 
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 #include "actors/controllers/devices/claim_release.h"
 
 #include "actors/controllers/common/commands.h"
-#include "actors/controllers/common/object_body.h"
 #include "proto/object/finalizers.h"
 #include "proto/object/object_fields.h"
+#include "proto/object/owners.h"
 #include "proto/object/pod_claims.h"
 
 const struct object *claim_live_pod(struct world *w, istr ns, struct mp reference)

@@ -1,8 +1,8 @@
 /* Computes the expected number of pods of a PodDisruptionBudget from the replica counts of its pods' controllers. */
 #include "actors/controllers/autoscaler/scale_target.h"
-#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/disruption/disruption_internal.h"
 #include "base/mem.h"
+#include "proto/object/owners.h"
 
 enum { CONTROLLERS_PER_STEP = 16 };
 

@@ -1,11 +1,11 @@
 /* Tracks which pods each Service selects and which EndpointSlices it owns. When a Service is deleted, the garbage
  * collector deletes its slices. */
-#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/pods.h"
 #include "actors/controllers/common/recorder.h"
 #include "actors/controllers/endpoints/endpoints_internal.h"
 #include "actors/objects/world/legacy.h"
 #include "base/mem.h"
+#include "proto/object/owners.h"
 
 enum { PODS_PER_STEP = 16 };
 

@@ -1,9 +1,9 @@
 /* Makes the passes that write the Endpoints and the EndpointSlices of a Service. */
 #include "actors/controllers/common/commands.h"
-#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/endpoints/endpoints_internal.h"
 #include "actors/system/pace.h"
 #include "proto/object/object_fields.h"
+#include "proto/object/owners.h"
 #include "proto/scalar/timefmt.h"
 
 /* A Service with at most this many pods keeps no endpoints in memory while nothing changes. Most pods belong to such

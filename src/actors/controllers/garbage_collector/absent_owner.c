@@ -3,9 +3,9 @@
  * As in Kubernetes, that requires an owner reference that can be resolved. A reference to an unknown kind, whose CRD
  * may be created later, does not cause a deletion. Neither does a reference from a cluster-scoped object to a
  * namespaced kind. */
-#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/garbage_collector/garbage_collector_internal.h"
 #include "actors/objects/world/legacy.h"
+#include "proto/object/owners.h"
 
 enum scope { SCOPE_UNKNOWN, SCOPE_CLUSTER, SCOPE_NAMESPACE };
 

@@ -5,12 +5,12 @@
  * its dependents waits until they no longer refer to it. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/controller.h"
-#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/garbage_collector/garbage_collector_internal.h"
 #include "actors/objects/world/legacy.h"
 #include "base/mem.h"
 #include "proto/object/finalizers.h"
 #include "proto/object/object_fields.h"
+#include "proto/object/owners.h"
 
 enum { RETRY_MS = 100 };
 

@@ -1,10 +1,10 @@
 /* Maintains the index from owners to the objects that reference them. It is updated with every change. */
 #include "actors/controllers/garbage_collector/garbage_collector_internal.h"
 
-#include "actors/controllers/common/object_body.h"
 #include "base/digest.h"
 #include "base/mem.h"
 #include "proto/object/finalizers.h"
+#include "proto/object/owners.h"
 
 #include <assert.h>
 

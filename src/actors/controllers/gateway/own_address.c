@@ -3,10 +3,10 @@
  * EndpointSlice leads there. The garbage collector deletes both objects with the Gateway. */
 #include "actors/controllers/common/checked_create.h"
 #include "actors/controllers/common/commands.h"
-#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/gateway/gateway_internal.h"
 #include "base/compare.h"
 #include "base/mem.h"
+#include "proto/object/owners.h"
 
 #include <stdio.h>
 

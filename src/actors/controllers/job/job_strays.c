@@ -1,8 +1,8 @@
 /* Removes the Job tracking finalizer from pods that no Job will ever count. The finalizer would otherwise block their
  * deletion forever. */
-#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/job/job_internal.h"
 #include "base/mem.h"
+#include "proto/object/owners.h"
 
 struct job_stray {
     struct uid uid;

@@ -1,9 +1,9 @@
 /* Tracks the pods of each ReplicaSet and ReplicationController. The index is updated with every change. */
 #include "actors/controllers/replicaset/replicaset_internal.h"
 
-#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/pods.h"
 #include "base/mem.h"
+#include "proto/object/owners.h"
 
 static struct replica_set *set_find_or_make(struct replica_controller *c, const struct uid *uid)
 {

@@ -4,6 +4,7 @@
 #include "actors/controllers/statefulset/statefulset_internal.h"
 #include "kube/patch/patch.h"
 #include "proto/object/edit.h"
+#include "proto/object/owners.h"
 
 #include <stdio.h>
 

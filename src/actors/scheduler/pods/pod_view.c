@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "kube/selector/affinity.h"
 #include "proto/node/node_features.h"
+#include "proto/object/owners.h"
 #include "proto/object/pod.h"
 
 void pod_view_free(struct pod_view *p)
@@ -23,15 +24,12 @@ static struct mp filled_or_nothing(struct mp v)
     return (v.type == MP_MAP || v.type == MP_ARRAY) && v.count ? v : (struct mp){0};
 }
 
-static uint64_t owner_id(struct mp owners)
+static uint64_t owner_id(struct mp controller)
 {
-    mp_each(it, owners) {
-        if (!mp_bool(mp_get(it.value, "controller"), false)) continue;
-        struct str uid = mp_str(mp_get(it.value, "uid"));
-        uint64_t owner = digest_of(uid.p, uid.n).lane[0];
-        return owner ? owner : 1;
-    }
-    return 0;
+    if (controller.type == MP_END) return 0;
+    struct str uid = mp_str(mp_get(controller, "uid"));
+    uint64_t owner = digest_of(uid.p, uid.n).lane[0];
+    return owner ? owner : 1;
 }
 
 static int32_t priority_of(struct mp spec)
@@ -91,7 +89,7 @@ static struct digest rule_group_of(const struct pod_view *p, struct mp spec)
 struct pod_source pod_source_of(istr ns, const struct doc *body)
 {
     return (struct pod_source){.ns = ns,
-                               .owner = owner_id(doc_path(body, "metadata.ownerReferences")),
+                               .owner = owner_id(body_controller(body)),
                                .labels = filled_or_nothing(doc_path(body, "metadata.labels")),
                                .spec = doc_path(body, "spec")};
 }
