@@ -18,12 +18,12 @@ static void containers_come_in_the_order_in_which_they_start(void **state)
     (void)state;
     struct buf spec buf_auto = doc_of(SPEC), seen buf_auto = BUF_INIT;
     pod_each_container_in(it, mp_read_buf(&spec), CONTAINERS_ALL) note(&it, &seen);
-    assert_string_equal(buf_cstr(&seen), "initContainers[0]=setup containers[0]=app "
-                                         "containers[1]=log ephemeralContainers[0]=debug ");
+    assert_string_equal(seen.data, "initContainers[0]=setup containers[0]=app "
+                                   "containers[1]=log ephemeralContainers[0]=debug ");
     buf_clear(&seen);
     pod_each_container(it, mp_read_buf(&spec))
         if (it.list != CONTAINERS_REGULAR) note(&it, &seen);
-    assert_string_equal(buf_cstr(&seen), "initContainers[0]=setup ");
+    assert_string_equal(seen.data, "initContainers[0]=setup ");
 }
 
 static void a_status_has_its_own_lists(void **state)
@@ -36,8 +36,7 @@ static void a_status_has_its_own_lists(void **state)
                "'ephemeralContainerStatuses':[{'name':'debug'}]}");
     pod_each_container_status(it, mp_read_buf(&status), CONTAINERS_REGULAR | CONTAINERS_EPHEMERAL)
         note(&it, &seen);
-    assert_string_equal(buf_cstr(&seen),
-                        "containerStatuses[0]=app ephemeralContainerStatuses[0]=debug ");
+    assert_string_equal(seen.data, "containerStatuses[0]=app ephemeralContainerStatuses[0]=debug ");
 }
 
 static void a_list_that_is_missing_or_no_list_is_skipped(void **state)
@@ -48,7 +47,7 @@ static void a_list_that_is_missing_or_no_list_is_skipped(void **state)
         doc_of("{'initContainers':'none','containers':[],'ephemeralContainers':[{'name':'a'}]}");
     pod_each_container_in(it, mp_read_buf(&spec), CONTAINERS_ALL) note(&it, &seen);
     pod_each_container(it, (struct mp){0}) note(&it, &seen);
-    assert_string_equal(buf_cstr(&seen), "ephemeralContainers[0]=a ");
+    assert_string_equal(seen.data, "ephemeralContainers[0]=a ");
 }
 
 int main(void)
