@@ -1,11 +1,8 @@
 #include "api/connect/pod_place.h"
 
 #include "base/mem.h"
-
-static const char *const container_lists[] = {"spec.containers", "spec.initContainers",
-                                              "spec.ephemeralContainers"};
-static const char *const status_lists[] = {"containerStatuses", "initContainerStatuses",
-                                           "ephemeralContainerStatuses"};
+#include "proto/object/containers.h"
+#include "proto/object/named.h"
 
 static void put_names(struct mp containers, struct buf *out)
 {
@@ -20,8 +17,8 @@ static void put_names(struct mp containers, struct buf *out)
 static int refuse_ambiguous(const struct object *pod, struct error *err)
 {
     buf_auto struct buf names = BUF_INIT, init = BUF_INIT;
-    put_names(doc_path(pod->body, container_lists[0]), &names);
-    put_names(doc_path(pod->body, container_lists[1]), &init);
+    put_names(doc_path(pod->body, "spec.containers"), &names);
+    put_names(doc_path(pod->body, "spec.initContainers"), &init);
     return error_set(err, E_INVALID,
                      "a container name must be specified for pod %s, choose one of: [%s]%s%s%s",
                      pod->id->name, names.data, init.len ? " or one of the init containers: [" : "",
@@ -31,26 +28,22 @@ static int refuse_ambiguous(const struct object *pod, struct error *err)
 int pod_choose_container(const struct object *pod, struct str wanted, struct str *container,
                          struct error *err)
 {
-    struct mp containers = doc_path(pod->body, container_lists[0]);
+    struct mp containers = doc_path(pod->body, "spec.containers");
     if (!wanted.n && mp_items(containers).left != 1) return refuse_ambiguous(pod, err);
     if (!wanted.n) {
         *container = mp_str(mp_get(mp_at(containers, 0), "name"));
         return 0;
     }
-    for (size_t i = 0; i < COUNT_OF(container_lists); i++)
-        mp_each(it, doc_path(pod->body, container_lists[i])) {
-            *container = mp_str(mp_get(it.value, "name"));
-            if (str_eq(*container, wanted)) return 0;
-        }
+    *container = mp_str(mp_get(named_container(doc_path(pod->body, "spec"), wanted), "name"));
+    if (container->n) return 0;
     return error_set(err, E_INVALID, "container %.*s is not valid for pod %s", STR_ARGS(wanted),
                      pod->id->name);
 }
 
 static struct mp container_status(const struct object *pod, struct str container)
 {
-    for (size_t i = 0; i < COUNT_OF(status_lists); i++)
-        mp_each(it, status_path(pod->status, status_lists[i]))
-            if (str_eq(mp_str(mp_get(it.value, "name")), container)) return it.value;
+    pod_each_container_status(it, doc_root(pod->status.form), CONTAINERS_ALL)
+        if (str_eq(mp_str(mp_get(it.value, "name")), container)) return it.value;
     return (struct mp){0};
 }
 

@@ -3,6 +3,7 @@
 #include "kube/devices/extended_claim.h"
 
 #include "base/mem.h"
+#include "proto/object/containers.h"
 #include "proto/object/pod.h"
 #include "proto/record/record.h"
 #include "proto/scalar/quantity.h"
@@ -116,14 +117,12 @@ static void writer_finish(struct claim_writer *w, struct buf *spec, struct buf *
 void extended_claim_write(struct mp pod_spec, const struct class_resource *resources, size_t count,
                           struct buf *spec, struct buf *mappings)
 {
-    static const char *const lists[] = {"initContainers", "containers"};
     struct claim_writer w = {0};
     for (size_t i = 0; i < count; i++) {
         unsigned index = 0;
         w.need_count = 0;
-        for (size_t k = 0; k < COUNT_OF(lists); k++)
-            mp_each(it, mp_get(pod_spec, lists[k]))
-                writer_read_container(&w, &resources[i], it.value, index++, k == 0);
+        pod_each_container(it, pod_spec)
+            writer_read_container(&w, &resources[i], it.value, index++, it.list == CONTAINERS_INIT);
         writer_add_resource(&w, resources[i].name);
     }
     if (w.request_count) writer_finish(&w, spec, mappings);

@@ -7,6 +7,7 @@
 #include "kube/network/service_spec.h"
 #include "proto/node/kubelet.h"
 #include "proto/object/condition.h"
+#include "proto/object/containers.h"
 #include "proto/object/namespace_labels.h"
 #include "proto/object/pod.h"
 #include "proto/object/service_annotations.h"
@@ -253,9 +254,9 @@ static void put_slice(const struct object *o, struct buf *out)
 
 /* --- pods --- */
 
-static void add_named_ports(struct record_list *ports, struct mp containers)
+static void add_named_ports(struct record_list *ports, struct mp spec)
 {
-    mp_each(c, containers)
+    pod_each_container(c, spec)
         mp_each(p, mp_get(c.value, "ports")) {
             struct network_port port = port_of(p.value, "containerPort");
             if (port.name.n)
@@ -267,10 +268,8 @@ static void put_pod(const struct object *o, struct buf *out)
 {
     buf_auto struct buf ips = BUF_INIT;
     record_list_auto struct record_list addresses = {0}, ports = {0};
-    struct mp spec = doc_path(o->body, "spec");
     status_fill(o->status, status_path(o->status, "podIPs"), &ips);
-    add_named_ports(&ports, mp_get(spec, "initContainers"));
-    add_named_ports(&ports, mp_get(spec, "containers"));
+    add_named_ports(&ports, doc_path(o->body, "spec"));
     struct network_pod pod = {.labels = object_labels(o),
                               .addresses = texts_of(mp_read_buf(&ips), "ip", &addresses),
                               .node = istr_str(o->node),

@@ -1,6 +1,7 @@
 #include "kube/references/pod_start.h"
 
 #include "kube/references/references.h"
+#include "proto/object/containers.h"
 #include "proto/object/named.h"
 
 struct start_check {
@@ -147,9 +148,9 @@ static void check_container(struct start_check *c)
         buf_puts(&c->out->message, "container's runAsUser breaks non-root policy");
 }
 
-static void check_each(struct start_check *c, const char *list, void (*check)(struct start_check *))
+static void check_each(struct start_check *c, void (*check)(struct start_check *))
 {
-    mp_each(it, mp_get(c->spec, list)) {
+    pod_each_container(it, c->spec) {
         c->container = it.value;
         check(c);
     }
@@ -161,9 +162,7 @@ bool pod_start_obstacle(struct mp spec, start_lookup_fn *lookup, void *ctx,
     struct start_check c = {.spec = spec, .lookup = lookup, .ctx = ctx, .out = out};
     *out = (struct start_obstacle){0};
     /* A kubelet mounts the volumes of all containers before it starts one, and ignores those that none uses. */
-    check_each(&c, "initContainers", check_mounts);
-    check_each(&c, "containers", check_mounts);
-    check_each(&c, "initContainers", check_container);
-    check_each(&c, "containers", check_container);
+    check_each(&c, check_mounts);
+    check_each(&c, check_container);
     return out->reason != NULL;
 }

@@ -2,6 +2,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "kube/validation/advisory_internal.h"
+#include "proto/object/containers.h"
 #include "proto/scalar/names.h"
 
 #include <string.h>
@@ -133,8 +134,6 @@ static void advise_on_files(struct advisor *a, struct mp volume)
 
 /* --- containers --- */
 
-static const char *const advised_containers[] = {"initContainers", "containers"};
-
 /* A variable may be defined again in terms of its earlier value, as in PATH=$(PATH):/opt. */
 static bool variable_extends(struct mp variable, struct str name)
 {
@@ -176,18 +175,15 @@ static void advise_on_apparmor(struct advisor *a, struct mp annotations)
 {
     const struct mp spec = mp_get(a->root, "spec");
     if (mp_path(spec, "securityContext.appArmorProfile").type == MP_MAP) return;
-    for (size_t i = 0; i < COUNT_OF(advised_containers); i++) {
-        struct mp_iter it = mp_items(mp_get(spec, advised_containers[i]));
-        for (unsigned n = 0; n < ADVISORY_COMPARED_MAX && mp_iter_next(&it); n++) {
-            if (mp_path(it.value, "securityContext.appArmorProfile").type == MP_MAP) continue;
-            mem_auto char *path =
-                mem_printf("[container.apparmor.security.beta.kubernetes.io/%.*s]",
-                           STR_ARGS(mp_str(mp_get(it.value, "name"))));
-            const struct advisory row = {
-                .path = path,
-                .text = "deprecated since v1.30; use the \"appArmorProfile\" field instead"};
-            advisory_apply(a, &row, annotations);
-        }
+    pod_each_container(it, spec) {
+        if (it.index >= ADVISORY_COMPARED_MAX) continue;
+        if (mp_path(it.value, "securityContext.appArmorProfile").type == MP_MAP) continue;
+        mem_auto char *path = mem_printf("[container.apparmor.security.beta.kubernetes.io/%.*s]",
+                                         STR_ARGS(mp_str(mp_get(it.value, "name"))));
+        const struct advisory row = {
+            .path = path,
+            .text = "deprecated since v1.30; use the \"appArmorProfile\" field instead"};
+        advisory_apply(a, &row, annotations);
     }
 }
 
@@ -241,22 +237,19 @@ static void advise_on_ports(struct advisor *a, struct mp spec)
 {
     mem_auto struct advised_port *all = mem_alloc(ADVISORY_COMPARED_MAX * sizeof *all);
     size_t count = 0;
-    for (size_t i = 0; i < COUNT_OF(advised_containers); i++) {
-        struct mp_iter containers = mp_items(mp_get(spec, advised_containers[i]));
-        for (unsigned container = 0; mp_iter_next(&containers); container++) {
-            struct mp_iter it = mp_items(mp_get(containers.value, "ports"));
-            for (unsigned index = 0; count < ADVISORY_COMPARED_MAX && mp_iter_next(&it); index++) {
-                all[count] =
-                    (struct advised_port){.name = mp_str(mp_get(it.value, "name")),
-                                          .protocol = mp_str(mp_get(it.value, "protocol")),
-                                          .host_address = mp_str(mp_get(it.value, "hostIP")),
-                                          .number = mp_i64(mp_get(it.value, "containerPort"), 0),
-                                          .host_number = mp_i64(mp_get(it.value, "hostPort"), 0),
-                                          .list = advised_containers[i],
-                                          .container = container,
-                                          .index = index};
-                advise_on_port(a, all, &all[count++]);
-            }
+    pod_each_container(container, spec) {
+        struct mp_iter it = mp_items(mp_get(container.value, "ports"));
+        for (unsigned index = 0; count < ADVISORY_COMPARED_MAX && mp_iter_next(&it); index++) {
+            all[count] =
+                (struct advised_port){.name = mp_str(mp_get(it.value, "name")),
+                                      .protocol = mp_str(mp_get(it.value, "protocol")),
+                                      .host_address = mp_str(mp_get(it.value, "hostIP")),
+                                      .number = mp_i64(mp_get(it.value, "containerPort"), 0),
+                                      .host_number = mp_i64(mp_get(it.value, "hostPort"), 0),
+                                      .list = container.field,
+                                      .container = container.index,
+                                      .index = index};
+            advise_on_port(a, all, &all[count++]);
         }
     }
 }

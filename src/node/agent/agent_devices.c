@@ -9,6 +9,7 @@
 #include "node/devices/pod_resources_api.h"
 #include "node/host/kubelet_socket.h"
 #include "node/runtime/runtime_devices.h"
+#include "proto/object/containers.h"
 
 #include <stdio.h>
 
@@ -49,22 +50,18 @@ void agent_devices_missing(struct agent_pod *p)
 
 void agent_devices_put_status(const struct pod_info *info, struct mp container, struct buf *out)
 {
-    static const char *const lists[] = {"initContainerStatuses", "containerStatuses"};
     const struct agent_pod *p = container_of(info, struct agent_pod, info);
     const struct device_pod pod = runtime_device_pod(&p->brief, 0);
     device_sources_put_status(runtime_device_sources(p->agent->runtime), &pod, container, out);
     if (out->len || !pod_worker_is_over(&p->worker)) return;
     /* The status of a pod that has ended still says which devices it had. */
     struct mp last = p->reported.len ? mp_read_buf(&p->reported) : doc_root(p->master_status);
-    for (size_t k = 0; k < COUNT_OF(lists); k++) {
-        mp_each(it, mp_get(last, lists[k])) {
-            struct mp had = mp_get(it.value, "allocatedResourcesStatus");
-            if (had.type != MP_ARRAY ||
-                !mp_same(mp_get(it.value, "name"), mp_get(container, "name")))
-                continue;
-            mp_put(out, had);
-            return;
-        }
+    pod_each_container_status(it, last, CONTAINERS_OF_TEMPLATE) {
+        struct mp had = mp_get(it.value, "allocatedResourcesStatus");
+        if (had.type != MP_ARRAY || !mp_same(mp_get(it.value, "name"), mp_get(container, "name")))
+            continue;
+        mp_put(out, had);
+        return;
     }
 }
 

@@ -3,6 +3,8 @@
 
 #include "base/mem.h"
 #include "proto/node/plugin_resources.h"
+#include "proto/object/containers.h"
+#include "proto/object/pod.h"
 #include "proto/object/pod_claims.h"
 #include "proto/scalar/quantity.h"
 
@@ -50,28 +52,26 @@ static size_t need_amount(struct mp limit)
 
 size_t device_needs_of(const struct device_pod *pod, struct device_need **out)
 {
-    static const char *const lists[] = {"initContainers", "containers"};
     size_t count = 0, cap = 0;
     unsigned order = 0;
     *out = NULL;
-    for (size_t k = 0; k < COUNT_OF(lists); k++) {
-        for (struct mp_iter c = mp_items(mp_get(pod->spec, lists[k])); mp_iter_next(&c); order++) {
-            struct str name = mp_str(mp_get(c.value, "name"));
-            struct mp limits = mp_path(c.value, "resources.limits");
-            mp_each(it, limits) {
-                if (!plugin_resource_is_valid(it.key) || !need_amount(it.value) ||
-                    extended_claim_maps(pod->extended_claim, name, it.key))
-                    continue;
-                mem_grow(*out, count, cap, 2);
-                struct device_need *n = &(*out)[count++];
-                *n = (struct device_need){
-                    .order = order,
-                    .transient = k == 0 && !mp_is(mp_get(c.value, "restartPolicy"), "Always"),
-                    .count = need_amount(it.value)};
-                snprintf(n->container, sizeof n->container, "%.*s", STR_ARGS(name));
-                snprintf(n->resource, sizeof n->resource, "%.*s", STR_ARGS(it.key));
-            }
+    pod_each_container(c, pod->spec) {
+        struct str name = mp_str(mp_get(c.value, "name"));
+        struct mp limits = mp_path(c.value, "resources.limits");
+        mp_each(it, limits) {
+            if (!plugin_resource_is_valid(it.key) || !need_amount(it.value) ||
+                extended_claim_maps(pod->extended_claim, name, it.key))
+                continue;
+            mem_grow(*out, count, cap, 2);
+            struct device_need *n = &(*out)[count++];
+            *n = (struct device_need){.order = order,
+                                      .transient = c.list == CONTAINERS_INIT &&
+                                                   !container_is_sidecar(c.value),
+                                      .count = need_amount(it.value)};
+            snprintf(n->container, sizeof n->container, "%.*s", STR_ARGS(name));
+            snprintf(n->resource, sizeof n->resource, "%.*s", STR_ARGS(it.key));
         }
+        order++;
     }
     return count;
 }

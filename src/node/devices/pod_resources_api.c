@@ -4,6 +4,8 @@
 #include "devices.pb-c.h"
 #include "node/cri/grpc_message.h"
 #include "node/host/counters.h"
+#include "proto/object/containers.h"
+#include "proto/object/pod.h"
 
 #define LISTER        "/v1.PodResourcesLister/"
 #define VERSION_LABEL "server_api_version=\"v1\""
@@ -87,19 +89,16 @@ static void listing_add(void *listing, const struct held_device *d)
 static void listing_put_pod(const struct pod_resources_view *view, const struct device_pod *pod,
                             struct buf *out)
 {
-    static const char *const lists[] = {"initContainers", "containers"};
     struct device_listing l = {.arena = arena_new(), .ns = pod->ns};
     Devices__Pods pods = DEVICES__PODS__INIT;
     Devices__Pod *to = REPEATED_ADD(l.arena, &pods, pods, pod);
     to->name = listing_text(&l, pod->name);
     to->ns = listing_text(&l, pod->ns);
-    for (size_t k = 0; k < COUNT_OF(lists); k++) {
-        mp_each(it, mp_get(pod->spec, lists[k])) {
-            if (k == 0 && !mp_is(mp_get(it.value, "restartPolicy"), "Always")) continue;
-            l.container = REPEATED_ADD(l.arena, to, containers, container);
-            l.container->name = arena_text(l.arena, mp_str(mp_get(it.value, "name")));
-            device_sources_each_device(view->sources, pod, it.value, listing_add, &l);
-        }
+    pod_each_container(it, pod->spec) {
+        if (it.list == CONTAINERS_INIT && !container_is_sidecar(it.value)) continue;
+        l.container = REPEATED_ADD(l.arena, to, containers, container);
+        l.container->name = arena_text(l.arena, mp_str(mp_get(it.value, "name")));
+        device_sources_each_device(view->sources, pod, it.value, listing_add, &l);
     }
     grpc_message_pack(&pods, out);
     arena_free(l.arena);

@@ -1,7 +1,7 @@
 #include "node/pod/pod_event.h"
 
 #include "base/mem.h"
-#include "proto/object/named.h"
+#include "proto/object/containers.h"
 #include "proto/record/record.h"
 
 void pod_event_put(const struct pod_event *e, struct buf *out)
@@ -28,9 +28,8 @@ void pod_event_put(const struct pod_event *e, struct buf *out)
 
 const char *pod_event_list_of(struct mp spec, const char *container)
 {
-    static const char *const lists[] = {"initContainers", "ephemeralContainers"};
-    for (size_t i = 0; i < COUNT_OF(lists); i++)
-        if (named_item(mp_get(spec, lists[i]), str_of(container)).type != MP_END) return lists[i];
+    pod_each_container_in(it, spec, CONTAINERS_INIT | CONTAINERS_EPHEMERAL)
+        if (mp_is(mp_get(it.value, "name"), container)) return it.field;
     return NULL;
 }
 

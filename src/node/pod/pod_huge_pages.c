@@ -1,6 +1,7 @@
 #include "node/pod/pod_huge_pages.h"
 
 #include "node/host/huge_pages.h"
+#include "proto/object/containers.h"
 #include "proto/object/pod_resources.h"
 #include "proto/scalar/quantity.h"
 
@@ -27,10 +28,7 @@ static struct page_search search_pages(struct mp spec, int64_t wanted)
     struct page_search s = {.wanted = wanted};
     search_limits(&s, mp_path(spec, "resources.limits"));
     search_limits(&s, mp_get(spec, "overhead"));
-    mp_each(it, mp_get(spec, "initContainers"))
-        search_limits(&s, mp_path(it.value, "resources.limits"));
-    mp_each(it, mp_get(spec, "containers"))
-        search_limits(&s, mp_path(it.value, "resources.limits"));
+    pod_each_container(it, spec) search_limits(&s, mp_path(it.value, "resources.limits"));
     return s;
 }
 

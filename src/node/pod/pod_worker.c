@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "node/host/seconds.h"
+#include "proto/object/containers.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -75,9 +76,9 @@ static void container_take_image(struct worker_container *c, struct str image)
              c->name);
 }
 
-static void worker_take_images(struct pod_worker *w, struct mp list)
+static void worker_take_images(struct pod_worker *w, struct mp spec)
 {
-    mp_each(it, list) {
+    pod_each_container(it, spec) {
         struct worker_container *c = worker_find(w, mp_str(mp_get(it.value, "name")));
         if (c) container_take_image(c, mp_str(mp_get(it.value, "image")));
     }
@@ -85,8 +86,7 @@ static void worker_take_images(struct pod_worker *w, struct mp list)
 
 void pod_worker_update(struct pod_worker *w, struct mp spec)
 {
-    worker_take_images(w, mp_get(spec, "initContainers"));
-    worker_take_images(w, mp_get(spec, "containers"));
+    worker_take_images(w, spec);
     pod_worker_resize(w, spec);
     mp_each(it, mp_get(spec, "ephemeralContainers")) {
         if (!worker_find(w, mp_str(mp_get(it.value, "name"))))

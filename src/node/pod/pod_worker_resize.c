@@ -3,6 +3,7 @@
 #include "node/pod/pod_worker.h"
 
 #include "base/backoff.h"
+#include "proto/object/containers.h"
 #include "proto/object/pod_resources.h"
 
 #include <stdio.h>
@@ -51,16 +52,13 @@ static void container_take_policy(struct worker_container *c, struct mp policies
 
 bool pod_worker_allocate(struct pod_worker *w, struct mp spec)
 {
-    static const char *const lists[] = {"initContainers", "containers"};
     bool changed = allocation_take(&w->sizes, resources_read(spec, spec));
     unsigned index = 0, count = w->init_count + w->main_count;
-    for (size_t k = 0; k < 2; k++) {
-        struct mp_iter it = mp_items(mp_get(spec, lists[k]));
-        while (index < count && mp_iter_next(&it)) {
-            struct worker_container *c = &w->containers[index++];
-            container_take_policy(c, mp_get(it.value, "resizePolicy"));
-            changed |= allocation_take(&c->sizes, resources_read(it.value, spec));
-        }
+    pod_each_container(it, spec) {
+        if (index == count) break;
+        struct worker_container *c = &w->containers[index++];
+        container_take_policy(c, mp_get(it.value, "resizePolicy"));
+        changed |= allocation_take(&c->sizes, resources_read(it.value, spec));
     }
     return changed;
 }

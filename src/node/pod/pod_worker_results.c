@@ -4,6 +4,7 @@
 
 #include "base/backoff.h"
 #include "base/mem.h"
+#include "proto/object/containers.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -247,13 +248,10 @@ static void container_recall(struct worker_container *c, struct mp status)
 
 void pod_worker_restore_counts(struct pod_worker *w, struct mp status)
 {
-    static const char *const lists[] = {"initContainerStatuses", "containerStatuses"};
-    for (size_t k = 0; k < 2; k++) {
-        mp_each(it, mp_get(status, lists[k])) {
-            for (unsigned i = 0; i < w->init_count + w->main_count; i++)
-                if (mp_is(mp_get(it.value, "name"), w->containers[i].name))
-                    container_recall(&w->containers[i], it.value);
-        }
+    pod_each_container_status(it, status, CONTAINERS_OF_TEMPLATE) {
+        for (unsigned i = 0; i < w->init_count + w->main_count; i++)
+            if (mp_is(mp_get(it.value, "name"), w->containers[i].name))
+                container_recall(&w->containers[i], it.value);
     }
 }
 

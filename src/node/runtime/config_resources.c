@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "node/host/huge_pages.h"
 #include "node/pod/pod_huge_pages.h"
+#include "proto/object/containers.h"
 #include "proto/object/pod.h"
 #include "proto/scalar/quantity.h"
 
@@ -100,8 +101,8 @@ static int64_t shared_request(struct mp spec)
     bool ignored;
     int64_t whole = amount_in(mp_get(spec, "resources"), "requests", "memory"), sharers = 0;
     int64_t rest = whole - amount_of_containers(spec, "requests", "memory", &ignored);
-    mp_each(it, mp_get(spec, "containers")) sharers++;
-    mp_each(it, mp_get(spec, "initContainers")) sharers += container_is_sidecar(it.value);
+    pod_each_container(it, spec)
+        sharers += it.list == CONTAINERS_REGULAR || container_is_sidecar(it.value);
     return whole && rest > 0 && sharers ? rest / sharers : 0;
 }
 

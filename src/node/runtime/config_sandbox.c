@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "proto/node/node_features.h"
+#include "proto/object/containers.h"
 #include "proto/object/pod.h"
 
 void *config_copy(struct arena *arena, const void *from, size_t size)
@@ -131,10 +132,8 @@ static void add_all_ports(struct arena *arena, struct mp spec, Cri__SandboxConfi
 
 static bool any_is_privileged(struct mp spec)
 {
-    static const char *const lists[] = {"containers", "initContainers", "ephemeralContainers"};
-    for (unsigned i = 0; i < 3; i++)
-        mp_each(it, mp_get(spec, lists[i]))
-            if (mp_bool(mp_path(it.value, "securityContext.privileged"), false)) return true;
+    pod_each_container_in(it, spec, CONTAINERS_ALL)
+        if (mp_bool(mp_path(it.value, "securityContext.privileged"), false)) return true;
     return false;
 }
 

@@ -7,6 +7,7 @@
 #include "node/host/mounts.h"
 #include "node/runtime/runtime_internal.h"
 #include "node/volumes/volume_usage.h"
+#include "proto/object/containers.h"
 #include "proto/scalar/names.h"
 
 #include <stdio.h>
@@ -94,10 +95,10 @@ const struct pod_disk *pod_disks_find(const struct pod_disks *list, enum pod_dis
     return NULL;
 }
 
-static void add_logs(const char *log_dir, struct mp containers, struct pod_disks *out)
+static void add_logs(const char *log_dir, struct mp spec, struct pod_disks *out)
 {
     struct fs_usage usage;
-    mp_each(it, containers) {
+    pod_each_container_in(it, spec, CONTAINERS_ALL) {
         struct str name = mp_str(mp_get(it.value, "name"));
         mem_auto char *dir = mem_printf("%s/%.*s", log_dir, STR_ARGS(name));
         if (!name_check_dns_label(name) && fs_measure_tree(dir, false, &usage))
@@ -118,9 +119,7 @@ void runtime_pod_disks(const struct runtime_pod *p, struct pod_disks *out)
             pod_disks_add(out, POD_DISK_VOLUME, mp_str(mp_get(it.value, "name")), ephemeral,
                           &usage);
     }
-    add_logs(v.log_dir, mp_get(spec, "initContainers"), out);
-    add_logs(v.log_dir, mp_get(spec, "containers"), out);
-    add_logs(v.log_dir, mp_get(spec, "ephemeralContainers"), out);
+    add_logs(v.log_dir, spec, out);
     pod_environment_close(&v);
 }
 

@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "node/host/tree_walk.h"
 #include "node/volumes/volumes_internal.h"
+#include "proto/object/containers.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -16,15 +17,12 @@ int64_t pod_fs_group(struct mp pod)
 
 int64_t pod_common_user(struct mp pod)
 {
-    static const char *const lists[] = {"spec.initContainers", "spec.containers"};
     int64_t of_pod = mp_i64(mp_path(pod, "spec.securityContext.runAsUser"), NOBODY),
             common = NOBODY;
-    for (int i = 0; i < 2; i++) {
-        mp_each(it, mp_path(pod, lists[i])) {
-            int64_t user = mp_i64(mp_path(it.value, "securityContext.runAsUser"), of_pod);
-            if (user == NOBODY || (common != NOBODY && common != user)) return NOBODY;
-            common = user;
-        }
+    pod_each_container(it, mp_get(pod, "spec")) {
+        int64_t user = mp_i64(mp_path(it.value, "securityContext.runAsUser"), of_pod);
+        if (user == NOBODY || (common != NOBODY && common != user)) return NOBODY;
+        common = user;
     }
     return common;
 }

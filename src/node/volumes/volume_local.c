@@ -6,6 +6,7 @@
 #include "node/host/tree_walk.h"
 #include "node/pod/pod_huge_pages.h"
 #include "node/volumes/volumes_internal.h"
+#include "proto/object/containers.h"
 #include "proto/object/pod_resources.h"
 #include "proto/scalar/quantity.h"
 
@@ -38,14 +39,10 @@ static int make_on_disk(const struct volumes *v, struct str name, int64_t group,
 /* Returns the pod's total memory limit in bytes, or 0 if it is unlimited because a container has no limit. */
 static int64_t memory_of_pod(struct mp spec)
 {
-    static const char *const lists[] = {"containers", "initContainers"};
     const struct str memory = STR("memory");
-    bool whole = amount_of_container(spec, "limits", memory).given;
-    for (int i = 0; i < 2 && !whole; i++) {
-        mp_each(it, mp_get(spec, lists[i])) {
+    if (!amount_of_container(spec, "limits", memory).given)
+        pod_each_container(it, spec)
             if (!amount_of_container(it.value, "limits", memory).given) return 0;
-        }
-    }
     return amount_of_pod(spec, "limits", memory).milli / 1000;
 }
 

@@ -11,6 +11,7 @@
 #include "node/host/tree_walk.h"
 #include "node/volumes/volume_usage.h"
 #include "node/volumes/volumes_internal.h"
+#include "proto/object/containers.h"
 #include "proto/object/named.h"
 #include "proto/scalar/names.h"
 #include "proto/scalar/quantity.h"
@@ -48,23 +49,21 @@ static bool container_uses(struct mp container, struct str volume)
            named_item(mp_get(container, "volumeDevices"), volume).type != MP_END;
 }
 
-static bool any_uses(struct mp containers, struct str volume)
+static bool any_uses(struct mp pod, enum container_lists lists, struct str volume)
 {
-    mp_each(it, containers)
+    pod_each_container_in(it, mp_get(pod, "spec"), lists)
         if (container_uses(it.value, volume)) return true;
     return false;
 }
 
 static bool is_needed_to_start(struct mp pod, struct str volume)
 {
-    return any_uses(mp_path(pod, "spec.containers"), volume) ||
-           any_uses(mp_path(pod, "spec.initContainers"), volume);
+    return any_uses(pod, CONTAINERS_OF_TEMPLATE, volume);
 }
 
 bool volume_is_used(struct mp pod, struct str name)
 {
-    return is_needed_to_start(pod, name) ||
-           any_uses(mp_path(pod, "spec.ephemeralContainers"), name);
+    return any_uses(pod, CONTAINERS_ALL, name);
 }
 
 bool volumes_next_used(struct mp pod, struct mp_iter *it)

@@ -8,7 +8,8 @@ enum container_lists {
     CONTAINERS_INIT = 1 << 0,
     CONTAINERS_REGULAR = 1 << 1,
     CONTAINERS_EPHEMERAL = 1 << 2,
-    CONTAINERS_ALL = CONTAINERS_INIT | CONTAINERS_REGULAR | CONTAINERS_EPHEMERAL,
+    CONTAINERS_OF_TEMPLATE = CONTAINERS_INIT | CONTAINERS_REGULAR,
+    CONTAINERS_ALL = CONTAINERS_OF_TEMPLATE | CONTAINERS_EPHEMERAL,
 };
 
 struct container_iter {
@@ -28,8 +29,7 @@ bool container_iter_next(struct container_iter *it);
     for (struct container_iter it = {.parent = (spec), .lists_left = (lists)};                     \
          container_iter_next(&it);)
 /* Runs it for the containers that a template can have, which leaves out the ephemeral ones. */
-#define pod_each_container(it, spec)                                                               \
-    pod_each_container_in(it, spec, CONTAINERS_INIT | CONTAINERS_REGULAR)
+#define pod_each_container(it, spec) pod_each_container_in(it, spec, CONTAINERS_OF_TEMPLATE)
 /* Runs it for each container status in the chosen lists of a pod's status. */
 #define pod_each_container_status(it, status, lists)                                               \
     for (struct container_iter it = {.parent = (status),                                           \

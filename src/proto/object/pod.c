@@ -1,6 +1,7 @@
 #include "proto/object/pod.h"
 
 #include "proto/object/condition.h"
+#include "proto/object/containers.h"
 #include "proto/object/doc_split.h"
 #include "proto/object/pod_claims.h"
 #include "proto/object/pod_resources.h"
@@ -134,15 +135,12 @@ static void qos_add_container(struct mp container, struct qos *q)
 
 const char *pod_qos_class(struct mp spec)
 {
-    static const char *const lists[] = {"containers", "initContainers"};
     struct qos q = {.guaranteed = true};
-    bool whole = pod_has_resources(spec);
     /* A pod's spec.resources has the same structure as a container's resources. */
-    if (whole) qos_add_container(spec, &q);
-    for (unsigned i = 0; i < 2 && !whole; i++) {
-        struct mp containers = mp_get(spec, lists[i]);
-        mp_each(it, containers) qos_add_container(it.value, &q);
-    }
+    if (pod_has_resources(spec))
+        qos_add_container(spec, &q);
+    else
+        pod_each_container(it, spec) qos_add_container(it.value, &q);
     if (!q.any) return "BestEffort";
     return q.guaranteed ? "Guaranteed" : "Burstable";
 }

@@ -1,5 +1,7 @@
 #include "proto/object/restart_rules.h"
 
+#include "proto/object/containers.h"
+
 enum restart_policy restart_policy_of(struct mp container, struct mp spec)
 {
     struct mp policy = mp_get(container, "restartPolicy");
@@ -31,16 +33,10 @@ enum exit_action restart_action(enum restart_policy policy, struct mp rules, int
     return restarts ? ON_EXIT_RESTART : ON_EXIT_STAY;
 }
 
-static bool any_restarts_all(struct mp containers)
-{
-    mp_each(one, containers)
-        mp_each(it, mp_get(one.value, "restartPolicyRules"))
-            if (rule_restarts_all(it.value)) return true;
-    return false;
-}
-
 bool restart_all_is_possible(struct mp spec)
 {
-    return any_restarts_all(mp_get(spec, "initContainers")) ||
-           any_restarts_all(mp_get(spec, "containers"));
+    pod_each_container(container, spec)
+        mp_each(it, mp_get(container.value, "restartPolicyRules"))
+            if (rule_restarts_all(it.value)) return true;
+    return false;
 }

@@ -6,6 +6,7 @@
 #include "actors/objects/command/decision.h"
 #include "base/compare.h"
 #include "base/mem.h"
+#include "proto/object/containers.h"
 #include "proto/object/pod.h"
 #include "proto/object/pod_resize.h"
 #include "proto/object/pod_resources.h"
@@ -19,17 +20,14 @@ static const char *const required[] = {"cpu",    "limits.cpu",   "limits.memory"
 /* Appends "NAME for: a,b" if some containers do not specify the resource that this entry limits. */
 static void put_unspecified(struct buf *out, struct mp spec, const struct quota_entry *entry)
 {
-    const struct mp lists[] = {mp_get(spec, "containers"), mp_get(spec, "initContainers")};
     const char *which = entry->measure.of == MEASURE_REQUEST ? "requests" : "limits";
     mem_auto struct str *names = NULL;
-    size_t count = 0;
-    for (unsigned i = 0; i < COUNT_OF(lists); i++)
-        mp_each(it, lists[i]) {
-            if (amount_of_container(it.value, which, entry->measure.what).given) continue;
-            if (!names)
-                names = mem_alloc(((size_t)lists[0].count + lists[1].count) * sizeof *names);
-            names[count++] = mp_str(mp_get(it.value, "name"));
-        }
+    size_t count = 0, cap = 0;
+    pod_each_container(it, spec) {
+        if (amount_of_container(it.value, which, entry->measure.what).given) continue;
+        mem_grow(names, count, cap, 4);
+        names[count++] = mp_str(mp_get(it.value, "name"));
+    }
     if (!count) return;
     qsort(names, count, sizeof *names, compare_strs);
     buf_printf(out, "%s%.*s for: ", out->len ? "; " : "", STR_ARGS(entry->name));

@@ -2,6 +2,7 @@
 #include "actors/controllers/job/job_internal.h"
 #include "base/mem.h"
 #include "base/work.h"
+#include "proto/object/containers.h"
 #include "proto/scalar/timefmt.h"
 
 /* --- pods --- */
@@ -53,10 +54,11 @@ static int32_t completion_index(const struct job_view *v, const struct object *p
     return valid ? (int32_t)n : -1;
 }
 
-static int64_t sum_restarts(const struct object *pod, const char *list)
+static int64_t sum_restarts(const struct object *pod)
 {
     int64_t sum = 0;
-    mp_each(it, status_path(pod->status, list)) sum += mp_i64(mp_get(it.value, "restartCount"), 0);
+    pod_each_container_status(it, doc_root(pod->status.form), CONTAINERS_OF_TEMPLATE)
+        sum += mp_i64(mp_get(it.value, "restartCount"), 0);
     return sum;
 }
 
@@ -90,9 +92,7 @@ static void read_pod(const struct job_view *v, struct job_pod *p)
     if (!str_is(phase, "Running")) p->progress = JOB_STARTING;
     if (!o->node) p->progress = JOB_UNBOUND;
     pod_table_set_group(&v->all->table, &p->row, JOB_READY, ready);
-    int64_t restarts = 0;
-    if (v->counts_restarts && !finished)
-        restarts = sum_restarts(o, "containerStatuses") + sum_restarts(o, "initContainerStatuses");
+    int64_t restarts = v->counts_restarts && !finished ? sum_restarts(o) : 0;
     v->all->restarts += restarts - p->restarts;
     p->restarts = restarts;
 }

@@ -2,6 +2,7 @@
 #include "actors/controllers/common/work_batch.h"
 #include "actors/controllers/statefulset/statefulset_internal.h"
 #include "base/mem.h"
+#include "proto/object/containers.h"
 #include "proto/scalar/int_or_percent.h"
 
 int64_t stateful_ordinal(const struct object *set, const struct object *pod)
@@ -20,13 +21,9 @@ int64_t stateful_ordinal(const struct object *set, const struct object *pod)
  * crash. */
 static bool is_idle(const struct object *pod)
 {
-    static const char *const lists[] = {"containerStatuses", "initContainerStatuses"};
     if (mp_is(status_path(pod->status, "phase"), "Pending")) return true;
-    for (unsigned i = 0; i < 2; i++) {
-        struct mp containers = status_path(pod->status, lists[i]);
-        mp_each(it, containers)
-            if (mp_path(it.value, "state.waiting").type == MP_MAP) return true;
-    }
+    pod_each_container_status(it, doc_root(pod->status.form), CONTAINERS_OF_TEMPLATE)
+        if (mp_path(it.value, "state.waiting").type == MP_MAP) return true;
     return false;
 }
 

@@ -2,6 +2,7 @@
 #include "kube/admission/pod_security/violation.h"
 
 #include "base/mem.h"
+#include "proto/object/containers.h"
 
 #include <stdio.h>
 
@@ -31,7 +32,7 @@ bool breaks_privileged(struct pod_check *c)
 {
     texts_auto struct texts names = {0};
     c->reason = "privileged";
-    for (struct each_container it = each_container(c->spec); each_container_next(&it);)
+    pod_each_container_in(it, c->spec, CONTAINERS_ALL)
         if (mp_bool(mp_get(context_of(it.value), "privileged"), false))
             texts_add(&names, mp_str(mp_get(it.value, "name")));
     if (!names.count) return false;
@@ -47,7 +48,7 @@ bool breaks_capabilities(struct pod_check *c)
         "NET_BIND_SERVICE", "SETFCAP", "SETGID",       "SETPCAP", "SETUID", "SYS_CHROOT", NULL};
     texts_auto struct texts names = {0}, added = {0};
     c->reason = "non-default capabilities";
-    for (struct each_container it = each_container(c->spec); each_container_next(&it);) {
+    pod_each_container_in(it, c->spec, CONTAINERS_ALL) {
         size_t before = added.count;
         struct mp list = mp_path(it.value, "securityContext.capabilities.add");
         mp_each(i, list)
@@ -81,7 +82,7 @@ bool breaks_host_ports(struct pod_check *c)
     texts_auto struct texts names = {0}, ports = {0};
     char number[24];
     c->reason = "hostPort";
-    for (struct each_container it = each_container(c->spec); each_container_next(&it);) {
+    pod_each_container_in(it, c->spec, CONTAINERS_ALL) {
         size_t before = ports.count;
         mp_each(i, mp_get(it.value, "ports")) {
             int64_t port = mp_i64(mp_get(i.value, "hostPort"), 0);
@@ -114,7 +115,7 @@ bool breaks_probe_hosts(struct pod_check *c)
                                            "lifecycle.postStart", "lifecycle.preStop"};
     texts_auto struct texts names = {0}, hosts = {0};
     c->reason = "probe or lifecycle host";
-    for (struct each_container it = each_container(c->spec); each_container_next(&it);) {
+    pod_each_container_in(it, c->spec, CONTAINERS_ALL) {
         size_t before = hosts.count;
         for (size_t i = 0; i < COUNT_OF(handlers); i++)
             add_host(&hosts, mp_path(it.value, handlers[i]));
@@ -135,7 +136,7 @@ static bool proc_mount_differs(struct pod_check *c)
 {
     texts_auto struct texts names = {0}, types = {0};
     c->reason = "procMount";
-    for (struct each_container it = each_container(c->spec); each_container_next(&it);) {
+    pod_each_container_in(it, c->spec, CONTAINERS_ALL) {
         struct mp type = mp_get(context_of(it.value), "procMount");
         if (type.type != MP_STR || str_is(type.s, "Default")) continue;
         texts_add(&types, type.s);
@@ -185,7 +186,7 @@ bool breaks_selinux(struct pod_check *c)
     texts_auto struct texts names = {0};
     c->reason = "seLinuxOptions";
     bool pod = selinux_is_wrong(&s, mp_get(context_of(c->spec), "seLinuxOptions"));
-    for (struct each_container it = each_container(c->spec); each_container_next(&it);)
+    pod_each_container_in(it, c->spec, CONTAINERS_ALL)
         if (selinux_is_wrong(&s, mp_get(context_of(it.value), "seLinuxOptions")))
             texts_add(&names, mp_str(mp_get(it.value, "name")));
     if (pod || names.count) {
@@ -237,7 +238,7 @@ bool breaks_host_process(struct pod_check *c)
     texts_auto struct texts names = {0};
     bool pod = mp_bool(mp_path(c->spec, field), false);
     c->reason = "hostProcess";
-    for (struct each_container it = each_container(c->spec); each_container_next(&it);)
+    pod_each_container_in(it, c->spec, CONTAINERS_ALL)
         if (mp_bool(mp_path(it.value, field), false))
             texts_add(&names, mp_str(mp_get(it.value, "name")));
     if (!pod && !names.count) return false;

@@ -1,5 +1,6 @@
 /* Checks AppArmor and seccomp profiles, both in securityContext fields and in the annotations that preceded them. */
 #include "kube/admission/pod_security/violation.h"
+#include "proto/object/containers.h"
 
 struct profiles {
     /* The forbidden profile types that were found, the containers that set them, and the containers that set no
@@ -20,7 +21,7 @@ static void find_profiles(struct pod_check *c, const char *field, struct profile
     p->pod_is_set = of_pod.type == MP_MAP && profile_is_safe(type);
     p->pod_is_wrong = of_pod.type == MP_MAP && !p->pod_is_set;
     if (p->pod_is_wrong) texts_add(&p->values, type);
-    for (struct each_container it = each_container(c->spec); each_container_next(&it);) {
+    pod_each_container_in(it, c->spec, CONTAINERS_ALL) {
         struct mp own = mp_get(mp_get(it.value, "securityContext"), field);
         struct str name = mp_str(mp_get(it.value, "name"));
         type = mp_str(mp_get(own, "type"));

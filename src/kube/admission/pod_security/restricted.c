@@ -2,12 +2,13 @@
 #include "kube/admission/pod_security/violation.h"
 
 #include "base/mem.h"
+#include "proto/object/containers.h"
 
 bool breaks_escalation(struct pod_check *c)
 {
     texts_auto struct texts names = {0};
     c->reason = "allowPrivilegeEscalation != false";
-    for (struct each_container it = each_container(c->spec); each_container_next(&it);)
+    pod_each_container_in(it, c->spec, CONTAINERS_ALL)
         if (mp_bool(mp_path(it.value, "securityContext.allowPrivilegeEscalation"), true))
             texts_add(&names, mp_str(mp_get(it.value, "name")));
     if (!names.count) return false;
@@ -27,7 +28,7 @@ bool breaks_strict_capabilities(struct pod_check *c)
 {
     texts_auto struct texts keeping = {0}, adding = {0}, added = {0};
     c->reason = "unrestricted capabilities";
-    for (struct each_container it = each_container(c->spec); each_container_next(&it);) {
+    pod_each_container_in(it, c->spec, CONTAINERS_ALL) {
         struct mp capabilities = mp_path(it.value, "securityContext.capabilities");
         struct str name = mp_str(mp_get(it.value, "name"));
         size_t before = added.count;
@@ -100,7 +101,7 @@ bool breaks_non_root(struct pod_check *c)
     bool pod = of_pod.type == MP_BOOL && !of_pod.b;
     c->reason = "runAsNonRoot != true";
     if (root_is_harmless(c)) return false;
-    for (struct each_container it = each_container(c->spec); each_container_next(&it);) {
+    pod_each_container_in(it, c->spec, CONTAINERS_ALL) {
         struct mp own = mp_path(it.value, field);
         struct str name = mp_str(mp_get(it.value, "name"));
         if (own.type == MP_BOOL && !own.b) texts_add(&wrong, name);
@@ -129,7 +130,7 @@ bool breaks_root_user(struct pod_check *c)
     bool pod = runs_as_root(c->spec);
     c->reason = "runAsUser=0";
     if (root_is_harmless(c)) return false;
-    for (struct each_container it = each_container(c->spec); each_container_next(&it);)
+    pod_each_container_in(it, c->spec, CONTAINERS_ALL)
         if (runs_as_root(it.value)) texts_add(&names, mp_str(mp_get(it.value, "name")));
     if (!pod && !names.count) return false;
     texts_put_setters(pod, &names, &c->detail);

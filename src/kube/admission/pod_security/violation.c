@@ -5,22 +5,6 @@
 
 #include <stdlib.h>
 
-struct each_container each_container(struct mp spec)
-{
-    return (struct each_container){.spec = spec};
-}
-
-bool each_container_next(struct each_container *it)
-{
-    static const char *const lists[] = {"initContainers", "containers", "ephemeralContainers"};
-    while (!mp_iter_next(&it->items)) {
-        if (it->list == COUNT_OF(lists)) return false;
-        it->items = mp_items(mp_get(it->spec, lists[it->list++]));
-    }
-    it->value = it->items.value;
-    return true;
-}
-
 void texts_free(struct texts *t)
 {
     mem_free(t->items);

@@ -23,17 +23,6 @@ violation_fn breaks_apparmor, breaks_capabilities, breaks_namespaces, breaks_hos
 violation_fn breaks_escalation, breaks_strict_capabilities, breaks_strict_proc_mount,
     breaks_volume_types, breaks_non_root, breaks_root_user, breaks_strict_seccomp;
 
-/* Iterates over the init containers, regular containers and ephemeral containers of a pod:
- *
- *     for (struct each_container it = each_container(spec); each_container_next(&it);) ... it.value */
-struct each_container {
-    struct mp spec, value;
-    unsigned list;
-    struct mp_iter items;
-};
-struct each_container each_container(struct mp spec);
-bool each_container_next(struct each_container *it);
-
 /* A list of strings that are collected for a message, in the order in which they were found. */
 struct texts {
     struct str *items;

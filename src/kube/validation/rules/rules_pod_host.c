@@ -2,16 +2,13 @@
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/mem.h"
+#include "proto/object/containers.h"
 
 void check_each_container(struct checker *c, struct mp spec, container_visit *visit, void *ctx)
 {
-    static const char *const lists[] = {"initContainers", "containers", "ephemeralContainers"};
-    for (size_t l = 0; l < COUNT_OF(lists); l++) {
-        unsigned i = 0;
-        for (struct mp_iter it = mp_items(mp_get(spec, lists[l])); mp_iter_next(&it); i++) {
-            mem_auto char *where = mem_printf("%s[%u]", lists[l], i);
-            visit(c, where, it.value, ctx);
-        }
+    pod_each_container_in(it, spec, CONTAINERS_ALL) {
+        mem_auto char *where = mem_printf("%s[%u]", it.field, it.index);
+        visit(c, where, it.value, ctx);
     }
 }
 
