@@ -8,6 +8,7 @@
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/feature_gate.h"
 #include "actors/controllers/common/reconciler.h"
+#include "proto/object/condition.h"
 #include "proto/object/finalizers.h"
 #include "proto/object/object_fields.h"
 
@@ -56,9 +57,7 @@ static struct doc *with_ready_condition(struct reconciler *r, struct mp conditio
                                         const struct readiness *wanted)
 {
     record_list_auto struct record_list all = {0};
-    mp_each(it, conditions)
-        if (!mp_is(mp_get(it.value, "type"), "Ready"))
-            record_list_add(&all, FIELD_VALUE(NULL, it.value));
+    conditions_list_others(conditions, "Ready", &all);
     record_list_add(&all, RECORD(FIELD_TEXT("type", "Ready"), FIELD_TEXT("status", wanted->status),
                                  FIELD_TIME("lastTransitionTime", controller_wall_s(r->system)),
                                  FIELD_TEXT("reason", wanted->reason),

@@ -56,8 +56,7 @@ int rollout_pods_observe(struct rollout_pods *c, struct mp object, bool deleted,
         return 0;
     }
     pod->ending = mp_get(metadata, "deletionTimestamp").type != MP_END;
-    pod->available =
-        !pod->ending && condition_is_true(mp_path(object, "status.conditions"), STR("Ready"));
+    pod->available = !pod->ending && object_condition_is_true(object, "Ready");
     pod->updated = mp_is(mp_path(metadata, "labels.template"), "1");
     count(c, pod, 1);
     if (c->recorder && pod->updated)

@@ -136,7 +136,7 @@ static void on_watched_replica(void *ctx, struct mp pod, bool deleted)
     struct operation_watch *w = ctx;
     struct operations *o = w->operations;
     struct str name = mp_str(mp_path(pod, "metadata.name"));
-    bool is_ready = condition_is_true(mp_path(pod, "status.conditions"), STR("Ready"));
+    bool is_ready = object_condition_is_true(pod, "Ready");
     if (deleted || (is_ready && !str_eq(name, buf_str(&o->starting)))) return;
     buf_clear(&o->starting);
     if (is_ready)

@@ -65,9 +65,7 @@ static void track_pod(struct pod_tracker *t, struct tracked_pod *pod, struct mp 
     if (is_new) t->events->appeared(t->ctx, pod);
     if (!tracked_pod_is(pod, STAGE_SCHEDULED)) {
         struct str node = mp_str(mp_path(object, "spec.nodeName"));
-        if (node.n ||
-            condition_find(mp_path(object, "status.conditions"), STR("PodScheduled")).type !=
-                MP_END)
+        if (node.n || object_condition(object, "PodScheduled").type != MP_END)
             pod_reach(t, pod, STAGE_ATTEMPTED, node);
         if (node.n) pod_reach(t, pod, STAGE_SCHEDULED, node);
     }

@@ -2,6 +2,7 @@
 #include "bench/run/run_internal.h"
 
 #include "net/http_client/http_client.h"
+#include "proto/object/condition.h"
 
 /* --- waiting --- */
 
@@ -14,11 +15,10 @@ static void explain_waiting_pod(struct run *r, const struct tracked_namespace *n
     if (!pod) return;
     mem_auto char *path = mem_printf("/api/v1/namespaces/%s/pods/%s", ns->name, pod->name);
     buf_auto struct buf object = BUF_INIT;
-    struct str why = STR("no scheduler has tried to place it");
     if (api_call(&r->api, "GET", path, FIELD_NONE, &object) != 200) return;
-    mp_each(it, mp_path(mp_read_buf(&object), "status.conditions"))
-        if (mp_is(mp_get(it.value, "type"), "PodScheduled"))
-            why = mp_str(mp_get(it.value, "message"));
+    struct mp scheduled = object_condition(mp_read_buf(&object), "PodScheduled");
+    struct str why = scheduled.type == MP_END ? STR("no scheduler has tried to place it")
+                                              : mp_str(mp_get(scheduled, "message"));
     buf_printf(out, "; %s: %.*s", pod->name, STR_ARGS(why));
 }
 

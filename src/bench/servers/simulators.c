@@ -100,8 +100,7 @@ char *initial_node_name(const struct initial_nodes *nodes, uint64_t k)
 static int count_ready_node(void *ready, struct mp node, struct error *err)
 {
     (void)err;
-    *(unsigned long long *)ready +=
-        condition_is_true(mp_path(node, "status.conditions"), STR("Ready"));
+    *(unsigned long long *)ready += object_condition_is_true(node, "Ready");
     return 0;
 }
 

@@ -111,8 +111,7 @@ int definition_compile(const struct object *crd, struct definition **out, struct
     d->uid = crd->id->uid;
     d->revision = crd->revision;
     d->is_discovered = kind_is_of_recorder(crd->id->kind);
-    d->established = d->is_discovered ||
-                     condition_is_true(status_path(crd->status, "conditions"), STR("Established"));
+    d->established = d->is_discovered || status_condition_is_true(crd->status, "Established");
     d->terminating = crd->deleted_s != 0;
     struct definition_builder b = {
         .d = d, .spec = spec, .is_recorded = crd->source_version != 0, .err = err};

@@ -29,7 +29,7 @@ static int like_add(struct sim_like *like, struct mp node, struct error *err)
                                                           : "its kind is not Node";
     if (why)
         return error_set(err, E_INVALID, "'%.*s' cannot be simulated: %s", STR_ARGS(name), why);
-    if (!condition_is_true(mp_path(node, "status.conditions"), STR("Ready"))) return 0;
+    if (!object_condition_is_true(node, "Ready")) return 0;
     mem_grow(like->nodes, like->count, like->cap, 16);
     like->nodes[like->count++] = node;
     if (like_pods(node) > like->pods) like->pods = like_pods(node);

@@ -1,5 +1,6 @@
 #include "proto/node/plugin_resources.h"
 
+#include "proto/object/condition.h"
 #include "proto/scalar/names.h"
 
 bool plugin_resource_is_valid(struct str name)
@@ -18,11 +19,10 @@ void plugin_resources_put_message(struct mp capacity, struct buf *out)
 
 bool plugin_resources_include(struct mp status, struct str name)
 {
-    mp_each(it, mp_get(status, "conditions")) {
-        if (!mp_is(mp_get(it.value, "type"), PLUGIN_RESOURCES_CONDITION)) continue;
-        struct str rest = mp_str(mp_get(it.value, "message")), word;
-        while (str_split(&rest, ' ', &word))
-            if (str_eq(word, name)) return true;
-    }
+    struct mp condition =
+        condition_find(mp_get(status, "conditions"), STR(PLUGIN_RESOURCES_CONDITION));
+    for (struct str rest = mp_str(mp_get(condition, "message")), word;
+         str_split(&rest, ' ', &word);)
+        if (str_eq(word, name)) return true;
     return false;
 }

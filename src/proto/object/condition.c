@@ -14,6 +14,13 @@ bool condition_is_true(struct mp conditions, struct str type)
     return mp_is(mp_get(condition_find(conditions, type), "status"), "True");
 }
 
+void conditions_list_others(struct mp conditions, const char *type, struct record_list *out)
+{
+    mp_each(it, conditions)
+        if (!mp_is(mp_get(it.value, "type"), type))
+            record_list_add(out, FIELD_VALUE(NULL, it.value));
+}
+
 /* Returns one of a condition's secondary timestamps. It is set to `now_s` if `stamp` names it, and otherwise keeps its
  * old value. */
 static struct record_field stamp_field(const char *name, struct mp old, const char *stamp,
@@ -76,8 +83,6 @@ struct doc *status_without_condition(struct doc *status, const char *type)
     record_list_auto struct record_list list = {0};
     struct mp conditions = doc_path(status, "conditions");
     if (condition_find(conditions, str_of(type)).type == MP_END) return status;
-    mp_each(it, conditions)
-        if (!mp_is(mp_get(it.value, "type"), type))
-            record_list_add(&list, FIELD_VALUE(NULL, it.value));
+    conditions_list_others(conditions, type, &list);
     return replace_field(status, OMIT_EMPTY(FIELD_LIST("conditions", &list)));
 }

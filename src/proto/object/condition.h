@@ -6,6 +6,8 @@
 
 #include "proto/object/object_status.h"
 
+struct record_list;
+
 /* The string fields of a condition, accessible by name or as an array in the same order. */
 union condition_texts {
     struct {
@@ -18,6 +20,18 @@ union condition_texts {
 struct mp condition_find(struct mp conditions, struct str type);
 /* Returns whether the list has a condition of this type whose status is "True". */
 bool condition_is_true(struct mp conditions, struct str type);
+/* Adds the conditions of all other types to `out`. */
+void conditions_list_others(struct mp conditions, const char *type, struct record_list *out);
+
+/* Returns the condition of this type from an object as clients see it, or MP_END if there is none. */
+static inline struct mp object_condition(struct mp object, const char *type)
+{
+    return condition_find(mp_path(object, "status.conditions"), str_of(type));
+}
+static inline bool object_condition_is_true(struct mp object, const char *type)
+{
+    return condition_is_true(mp_path(object, "status.conditions"), str_of(type));
+}
 
 /* Returns the condition of this type from a status document, or MP_END if there is none. */
 static inline struct mp doc_condition(const struct doc *status, const char *type)

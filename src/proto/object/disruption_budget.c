@@ -6,9 +6,7 @@
 struct doc *budget_with_condition(struct doc *status, const char *failure, int64_t now_s)
 {
     record_list_auto struct record_list conditions = {0};
-    mp_each(it, doc_path(status, "conditions"))
-        if (!mp_is(mp_get(it.value, "type"), BUDGET_CONDITION))
-            record_list_add(&conditions, FIELD_VALUE(NULL, it.value));
+    conditions_list_others(doc_path(status, "conditions"), BUDGET_CONDITION, &conditions);
     bool allowed = mp_i64(doc_path(status, "disruptionsAllowed"), 0) > 0;
     const char *value = allowed ? "True" : "False";
     const char *reason = allowed ? "SufficientPods" : "InsufficientPods";

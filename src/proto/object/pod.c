@@ -25,7 +25,7 @@ static unsigned flags_read(const struct doc *form)
     unsigned flags = FLAGS_KNOWN;
     for (unsigned i = PHASE_PENDING; i < PHASES; i++)
         if (str_eq(mp_str(phase), phases[i])) flags |= i;
-    if (condition_is_true(doc_path(form, "conditions"), STR("Ready"))) flags |= FLAG_READY;
+    if (doc_condition_is_true(form, "Ready")) flags |= FLAG_READY;
     return flags;
 }
 

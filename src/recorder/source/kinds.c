@@ -4,6 +4,7 @@
 #include "base/arena.h"
 #include "kube/crd/definition.h"
 #include "net/http_client/http_client.h"
+#include "proto/object/condition.h"
 #include "proto/schema/kind_holds.h"
 
 #include <unistd.h>
@@ -74,9 +75,7 @@ void kinds_note_crd(struct recorder *r, const struct watch_line *event)
     if (!crd || crd->is_established) return;
     if (!crd->version) crd->created_ms = collection_get(r, kind_crd, NULL)->complete_ms;
     crd->version = response_version(event->version);
-    mp_each(it, mp_path(event->object, "status.conditions"))
-        crd->is_established |= mp_is(mp_get(it.value, "type"), "Established") &&
-                               mp_is(mp_get(it.value, "status"), "True");
+    crd->is_established = object_condition_is_true(event->object, "Established");
 }
 
 void kinds_note_schema(struct recorder *r, struct mp crd)

@@ -160,7 +160,7 @@ static struct str node_agent_version(struct mp node)
 
 static bool node_is_marked_ready(struct mp node)
 {
-    return condition_is_true(mp_path(node, "status.conditions"), STR("Ready"));
+    return object_condition_is_true(node, "Ready");
 }
 
 static void node_read_with(struct upgrade *u, struct upgrade_member *m, struct mp node)

@@ -193,9 +193,8 @@ static void report_write(const struct rule_report *report, struct work_item *ite
         mp_i64(mp_get(old, "observedGeneration"), 0) == object_generation(rule))
         return;
     record_list_auto struct record_list conditions = {0};
-    mp_each(it, status_path(rule->status, "conditions"))
-        if (!mp_is(mp_get(it.value, "type"), EVICTION_CONDITION))
-            record_list_add(&conditions, FIELD_VALUE(NULL, it.value));
+    conditions_list_others(status_path(rule->status, "conditions"), EVICTION_CONDITION,
+                           &conditions);
     record_list_add(
         &conditions,
         RECORD(FIELD_TEXT("type", EVICTION_CONDITION),

@@ -121,8 +121,7 @@ static void crd_immutable(struct checker *c, struct mp spec, struct mp old)
                   {.path = "names.plural", .once_established = false},
                   {.path = "names.kind", .once_established = true},
                   {.path = "scope", .once_established = true}};
-    bool established =
-        condition_is_true(mp_path(c->old_root, "status.conditions"), STR("Established"));
+    bool established = object_condition_is_true(c->old_root, "Established");
     for (size_t i = 0; i < COUNT_OF(fields); i++) {
         struct mp now = mp_path(spec, fields[i].path), before = mp_path(old, fields[i].path);
         if ((fields[i].once_established && !established) || mp_same(now, before)) continue;

@@ -153,7 +153,7 @@ static bool node_has_other_boot(struct mp node)
  * While two agents compete for the Node, it is unknown which of them is this machine's. */
 bool presence_node_runs_here(const struct machine *m, struct mp node)
 {
-    if (condition_is_true(mp_path(node, "status.conditions"), STR("AgentConflict"))) return false;
+    if (object_condition_is_true(node, "AgentConflict")) return false;
     bool has_address = str_is(str_of(options_file_get(&m->node.options, "--driver")), "sim");
     mp_each(it, mp_path(node, "status.addresses"))
         has_address |= mp_is(mp_get(it.value, "type"), "InternalIP") &&
@@ -194,8 +194,7 @@ static int node_await_heartbeat(const struct machine *m, struct session *s, stru
 enum presence presence_of_node(const struct machine *m, struct session *s, struct mp node,
                                struct error *why)
 {
-    const struct mp ready =
-        mp_get(condition_find(mp_path(node, "status.conditions"), STR("Ready")), "status");
+    const struct mp ready = mp_get(object_condition(node, "Ready"), "status");
     if (ready.type != MP_STR || mp_is(ready, "Unknown")) return PRESENCE_DOWN;
     const int beats = node_await_heartbeat(m, s, why);
     if (beats > 0) {
