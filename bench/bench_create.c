@@ -127,7 +127,6 @@ int main(int argc, char **argv)
     double before = 0;
     /* It also selects the fastest implementation of the digest. */
     if (sodium_init() < 0) return 1;
-    schema_init();
     for (int stages = 1; stages <= STAGES; stages++) {
         double start = now_us();
         for (int i = 0; i < rounds; i++)

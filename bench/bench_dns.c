@@ -110,7 +110,6 @@ int main(int argc, char **argv)
     unsigned services = argc > 1 ? (unsigned)atoi(argv[1]) : 10000;
     unsigned count = argc > 2 ? (unsigned)atoi(argv[2]) : 1000000;
     pthread_t server;
-    schema_init();
     count -= count % AT_ONCE;
     pthread_create(&server, NULL, serve, &services);
     while (!ready) sched_yield();

@@ -86,7 +86,6 @@ int main(int argc, char **argv)
     struct store *s;
     struct replay *r;
     if (argc != 3) return fputs("usage: bench_long_log DIR EVENTS\n", stderr), 2;
-    schema_init();
     int rc = store_open(&s, &(struct store_options){.dir = argv[1], .no_sync = true}, &err);
     if (!rc) rc = replay_open(&r, s, UINT64_MAX, &err);
     if (rc) return fprintf(stderr, "bench_long_log: %s\n", err.text), 1;

@@ -97,7 +97,6 @@ int main(int argc, char **argv)
     struct record_index x;
     struct record_reader reader = {0};
     buf_auto struct buf bytes = BUF_INIT;
-    schema_init();
     record_index_init(&x);
     for (unsigned i = 0; i < count; i++) {
         services[i] = make_service(i);

@@ -275,7 +275,6 @@ int main(int argc, char **argv)
     char made[] = "bench-past-XXXXXX", *dir = argc > 2 ? argv[2] : mkdtemp(made);
     struct error err = {0};
     struct store *s;
-    schema_init();
     const struct store_options options = {.dir = dir, .create = true, .no_sync = true};
     check(store_open(&s, &options, &err), &err);
     struct store_identity identity = {"5f0e2c0a-0000-4000-8000-000000000001", 1};

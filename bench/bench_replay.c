@@ -51,7 +51,6 @@ int main(int argc, char **argv)
         fputs("usage: bench_replay DIR\n", stderr);
         return 2;
     }
-    schema_init();
     mem_use_huge_pages();
     int rc = store_open(&s, &(struct store_options){.dir = argv[1], .read_only = true}, &err);
     if (!rc) {

@@ -256,7 +256,6 @@ int main(int argc, char **argv)
                        "route add 10.96.0.0/12 dev services src 192.0.2.1\n");
     program_run(EXEC("ip", "-batch", "-"), &network);
     buf_free(&network);
-    schema_init();
     int server = server_open();
     printf("%u services with %u endpoints each; times are of the processor\n", b.count,
            b.endpoints);

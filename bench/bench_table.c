@@ -117,7 +117,6 @@ int main(int argc, char **argv)
 {
     unsigned count = argc > 1 ? (unsigned)strtoul(argv[1], NULL, 10) : 100000;
     unsigned rounds = argc > 2 ? (unsigned)strtoul(argv[2], NULL, 10) : 5;
-    schema_init();
     struct object **pods = make_pods(count);
     bench_form("JSON", (struct form){.kind = FORM_OBJECT}, pods, count, rounds);
     bench_form("Table", (struct form){.kind = FORM_TABLE}, pods, count, rounds);

@@ -665,6 +665,8 @@ class Writer:
             entries.append(self.kind(i, kind))
         self.array("const struct kind schema_kinds", entries)
         self.put(f"const unsigned schema_kind_count = {len(entries)};")
+        self.out.extend(f"const struct kind *kind_{kinds[key]['variable']} = &schema_kinds[{i}];"
+                        for i, key in enumerate(self.keys) if kinds[key]["variable"])
 
     def kind(self, i, kind):
         def table(name, key):

@@ -260,7 +260,6 @@ int main(int argc, char **argv)
 {
     uint64_t revision;
     if (sodium_init() < 0) return 1;
-    schema_init();
     if (argc == 4 && strcmp(argv[1], "entries") == 0 && str_to_u64(str_of(argv[3]), &revision))
         print_entries(argv[2], revision);
     else if (argc >= 3 && strcmp(argv[1], "ask") == 0 && chdir(argv[2]) == 0)

@@ -73,7 +73,6 @@ static void api_kind_changed(void *arg, const struct kind *kind)
 int api_start(struct api **out, const struct api_options *options, struct error *err)
 {
     if (sodium_init() < 0) return error_set(err, E_IO, "cannot initialize libsodium");
-    schema_init();
     struct api *a = mem_new(struct api);
     a->options = *options;
     list_init(&a->past_instances);

@@ -51,7 +51,6 @@ int main(int argc, char **argv)
     signal(SIGPIPE, SIG_IGN);
     handle_signals_as_init();
     if (sodium_init() < 0) return 1;
-    schema_init();
     time_zone_database = zone_files_read;
     char *name = argc ? started_as(argv[0]) : "";
     if (strcmp(name, "etcd") == 0 || strcmp(name, "kube-apiserver") == 0)

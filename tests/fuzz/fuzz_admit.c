@@ -32,7 +32,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
     struct buf doc buf_auto = BUF_INIT;
     struct error err;
-    schema_init();
     if (!n) return 0;
     if (json_parse((const char *)data + 1, n - 1, &doc, &err)) return 0;
     fuzz_document(kind_at(data[0] % kind_builtin_count()), mp_read(doc.data, doc.len));

@@ -58,7 +58,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct str rest = {(const char *)data, size}, name, live_text;
     buf_auto struct buf a = BUF_INIT, b = BUF_INIT;
-    schema_init();
     if (!str_split(&rest, '\n', &name) || !str_split(&rest, '\n', &live_text) || !rest.p) return 0;
     const struct type *type = type_of(name);
     if (!type || !read_object(type, rest, &b)) return 0;

@@ -83,7 +83,6 @@ static void check_reconstruction(struct str log)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    schema_init();
     uint64_t whole = count_records((const char *)data, size, size),
              pieces = count_records((const char *)data, size, 7);
     assert(whole == pieces);

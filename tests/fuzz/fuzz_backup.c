@@ -21,7 +21,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct backup_writer *w;
     struct backup_info info;
     if (!path) {
-        schema_init();
         if (!mkdtemp(dir)) abort();
         (void)atexit(remove_dir);
         path = mem_printf("%s/copy", dir);

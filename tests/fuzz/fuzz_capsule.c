@@ -10,7 +10,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     buf_auto struct buf file = BUF_INIT;
     struct capsule *c = NULL;
     struct mask_report report = {0};
-    schema_init();
     if (!capsule_read((struct str){(const char *)data, size}, &c, NULL)) capsule_free(c);
     struct digest digest = digest_of(data, size);
     buf_append(&file, data, size);

@@ -73,7 +73,6 @@ static void fuzz_delta(struct str bytes)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
-    schema_init();
     fuzz_command((struct str){(const char *)data, n});
     fuzz_result((struct str){(const char *)data, n});
     fuzz_delta((struct str){(const char *)data, n});

@@ -19,7 +19,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     static struct definition *d;
     static struct object *site;
     if (!d) {
-        schema_init();
         struct object *crd = object_of(kind_crd, "sites.ex.com",
                                        "{\"metadata\":{},\"spec\":{\"group\":\"ex.com\",\"scope\":"
                                        "\"Cluster\",\"names\":{\"plural\":\"sites\","

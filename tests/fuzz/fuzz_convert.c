@@ -60,7 +60,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
     struct buf doc buf_auto = BUF_INIT, pruned buf_auto = BUF_INIT, filled buf_auto = BUF_INIT;
     struct causes unknown = {0};
     struct error err;
-    schema_init();
     if (!fuzz_version_count) fuzz_find_versions();
     if (!n || json_parse((const char *)data + 1, n - 1, &doc, &err)) return 0;
     const struct kind_version *v = fuzz_versions[data[0] % fuzz_version_count];

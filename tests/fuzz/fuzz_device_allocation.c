@@ -61,7 +61,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
     buf_auto struct buf input = BUF_INIT;
     if (json_parse((const char *)data, n, &input, NULL)) return 0;
-    if (!kind_node) schema_init();
     struct mp root = mp_read_buf(&input);
     struct object *node = object_new(ident_new(kind_node, NULL, STR("n")), doc_empty(), NULL);
     struct device_inventory *inv = device_inventory_new(NULL, NULL);

@@ -19,7 +19,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     buf_auto struct buf a = BUF_INIT, b = BUF_INIT;
     struct str rest = {(const char *)data, size}, first;
     unsigned count = 0;
-    schema_init();
     if (!str_split(&rest, '\n', &first) || !rest.p) return 0;
     if (json_parse(first.p, first.n, &a, NULL) || json_parse(rest.p, rest.n, &b, NULL)) return 0;
     struct mp before = mp_read(a.data, a.len), after = mp_read(b.data, b.len);

@@ -113,7 +113,6 @@ static void endpoints_put(unsigned count)
 
 static void cluster_make(void)
 {
-    schema_init();
     world.view = view_new(istr_of("n1"));
     view_end_sync(world.view, VIEW_CLUSTER, 1);
     object_put("namespaces", NULL, "n", "{'metadata':{}}");

@@ -50,7 +50,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     uint32_t seen = 0;
     struct error err = {0};
     struct object *o;
-    schema_init();
     int peeked = entry_peek(bytes, &head, &err);
     int rc = entry_find_with(bytes, &deltas_as_empty, NULL, fuzz_event, &seen, &err);
     assert(entry_expanded_size(bytes) <= size + DELTA_BYTES_MAX || rc);

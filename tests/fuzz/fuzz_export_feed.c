@@ -62,7 +62,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     doc_auto struct doc *table = NULL, *again = NULL;
     struct str response = {(const char *)data, size};
     size_t count = 0;
-    schema_init();
     if (!json_parse(response.p, size, &packed, NULL)) response = buf_str(&packed);
     if (export_feed_apply(NULL, response, STR("west"), &table, NULL)) return 0;
     export_feed_apply(table, response, STR("west"), &again, NULL);

@@ -48,7 +48,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     buf_auto struct buf packed = BUF_INIT, text = BUF_INIT;
     struct import_plan plan;
-    schema_init();
     if (json_parse(size ? (const char *)data : "", size, &packed, NULL)) return 0;
     import_plan_init(&plan);
     import_add_namespace(&plan, STR("n"));

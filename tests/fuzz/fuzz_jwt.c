@@ -43,7 +43,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
     struct buf claims buf_auto = BUF_INIT;
     struct str bytes = {(const char *)data, n};
-    schema_init();
     assert(!jwt_verify(fuzz_key(), bytes, &claims));
     fuzz_claims(bytes);
     return 0;

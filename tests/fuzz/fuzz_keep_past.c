@@ -57,7 +57,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct kept_deltas given = {0}, packing = {0}, unpacking = {0};
     buf_auto struct buf scratch = BUF_INIT;
     struct mp v;
-    schema_init();
     read_policy(bytes);
     if (past_drop_read(mp_read(bytes.p, bytes.n), &drop)) assert(drop.rule_count <= KEPT_RULES_MAX);
     for (struct mp_cursor c = {bytes.p, bytes.p + size}; mp_next(&c, &v);) {

@@ -27,7 +27,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     buf_auto struct buf summary = BUF_INIT;
     if (json_parse((const char *)data, size, &summary, NULL)) return 0;
-    schema_init();
     struct object *pod = pod_new();
     struct usage_report *report = kubelet_usage_read(mp_read_buf(&summary), find_pod, pod);
     const struct usage_sample *first;

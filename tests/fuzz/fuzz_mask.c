@@ -10,7 +10,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     buf_auto struct buf text = BUF_INIT, doc = BUF_INIT, masked = BUF_INIT;
     const struct str given = {(const char *)data, size};
-    schema_init();
     const struct kind *kinds[] = {kind_pod, kind_crd, kind_by_key(STR("carts.a.example"))};
     struct masker *m = masker_new("shop", (const char *const[]){"pod/x:a", "b", NULL});
     bool json = json_parse(given.p, given.n, &doc, NULL) == 0;

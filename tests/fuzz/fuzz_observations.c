@@ -38,7 +38,6 @@ static void record_line(struct tracked_objects *t, struct world *w, struct str l
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
-    schema_init();
     struct world *w = world_new("cluster");
     struct tracked_objects t;
     tracked_init(&t);

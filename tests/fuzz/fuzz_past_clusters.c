@@ -57,7 +57,6 @@ static void check_comparison(struct mp responses)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     buf_auto struct buf packed = BUF_INIT;
-    schema_init();
     if (json_parse((const char *)data, size, &packed, NULL)) return 0;
     check_merge(mp_read_buf(&packed));
     check_comparison(mp_read_buf(&packed));

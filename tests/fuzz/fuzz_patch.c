@@ -14,7 +14,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     buf_auto struct buf a = BUF_INIT, b = BUF_INIT, out = BUF_INIT;
     struct str rest = {(const char *)data, size}, how, target_text;
     struct error err = {0};
-    schema_init();
     if (!str_split(&rest, '\n', &how) || !str_split(&rest, '\n', &target_text) || !rest.p) return 0;
     if (json_parse(target_text.p, target_text.n, &a, NULL) || json_parse(rest.p, rest.n, &b, NULL))
         return 0;

@@ -8,7 +8,6 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
-    schema_init();
     const struct type *types[] = {NULL, type_by_name("core.v1.Pod")};
     for (size_t i = 0; i < sizeof types / sizeof *types; i++) {
         struct buf out buf_auto = BUF_INIT;

@@ -48,7 +48,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                             .redaction = &redaction,
                                             .list = list_objects,
                                             .ctx = &objects};
-    schema_init();
     if (!size || json_parse((const char *)data, size, &objects, NULL) ||
         earlier_reconstruct(&options, &v, NULL))
         return 0;

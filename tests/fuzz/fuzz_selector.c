@@ -33,7 +33,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct str text = {(const char *)data, size};
     struct field_selector *fields;
     struct selector *s;
-    schema_init();
     fuzz_labels(text);
     if (field_selector_parse(kind_pod, NULL, text, &fields, NULL) == 0) field_selector_free(fields);
     struct mp doc = mp_read(data, size);

@@ -43,7 +43,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
     struct str rest = {(const char *)data, n}, one = fuzz_part(&rest), two = fuzz_part(&rest);
     struct causes causes = {0};
     struct error err = {0};
-    schema_init();
     if (json_parse(one.p, one.n, &schema, &err) || json_parse(two.p, two.n, &doc, &err)) return 0;
     struct mp root = mp_read(schema.data, schema.len), object = mp_read(doc.data, doc.len);
     struct arena *memory = arena_new();

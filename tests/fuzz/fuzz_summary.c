@@ -12,7 +12,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         .scope.is_partial = true, .keeps_steps = true, .keeps_actors = true, .crowded = 2};
     struct summary s = {0};
     if (!size) return 0;
-    schema_init();
     for (struct mp_cursor c = {(const char *)data, (const char *)data + size};
          summary_decode(&c, &s);)
         summaries_add(&t, &s);

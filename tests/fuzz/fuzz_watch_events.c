@@ -22,7 +22,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct heartbeats h = {0};
     buf_auto struct buf packed = BUF_INIT;
-    schema_init();
     for (struct str rest = {(const char *)data, size}, line; str_split(&rest, '\n', &line);) {
         struct watch_line event;
         list_pager_auto struct list_pager pager = {0};

@@ -60,7 +60,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct workload *w = NULL;
     const struct go_template *t;
     struct error err = {0};
-    schema_init();
     if (workload_file_parse(arena, "file", text, &w, &err)) assert(err.text[0]);
     for (int i = 0; w && i < WORKLOADS_CHECKED; w = w->next, i++) check_plan(arena, w);
     if (!go_template_parse(arena, text, &t, &err))

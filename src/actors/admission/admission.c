@@ -21,8 +21,6 @@
 #include "proto/object/edit.h"
 #include "proto/object/namespace_labels.h"
 #include "proto/object/pod_resize.h"
-#include "proto/schema/address_kinds.h"
-#include "proto/schema/device_kinds.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -14,7 +14,6 @@
 #include "proto/node/join_token.h"
 #include "proto/node/local_path.h"
 #include "proto/record/record.h"
-#include "proto/schema/device_kinds.h"
 
 #include <ctype.h>
 

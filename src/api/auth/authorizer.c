@@ -8,7 +8,6 @@
 #include "base/inbox_budget.h"
 #include "base/mem.h"
 #include "kube/gateway/gateway.h"
-#include "proto/schema/device_kinds.h"
 
 struct authorizer {
     struct api *api;

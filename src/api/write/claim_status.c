@@ -4,7 +4,6 @@
 #include "api/auth/user_info.h"
 #include "api/server/reply.h"
 #include "base/mem.h"
-#include "proto/schema/device_kinds.h"
 
 /* `a` has the verb, the subresource and the scope. */
 static bool claim_part_is_allowed(struct request *r, struct rbac_access a)

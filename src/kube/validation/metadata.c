@@ -3,7 +3,6 @@
 
 #include "base/map.h"
 #include "base/mem.h"
-#include "proto/schema/device_kinds.h"
 
 enum { ANNOTATIONS_MAX = 256 * 1024 };
 

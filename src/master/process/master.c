@@ -462,7 +462,6 @@ int master_run(const struct master_options *options, struct error *err)
     m->host = real_host();
     bulk_pool_init(&m->pool, uv_default_loop());
     m->pool.core = &m->core;
-    schema_init();
     open_files_raise(); /* Each node and client connection needs a file descriptor. */
     int rc = loop_open(m, err);
     if (rc) spare_key_free(&m->keys.spare); /* Its thread must not use OpenSSL during exit(). */

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "proto/codec/mp.h"
-#include "proto/schema/address_kinds.h"
+#include "proto/schema/schema.h"
 
 #define DEFAULT_SERVICE_CIDR  "kubernetes"
 #define IP_ADDRESS_FAMILY     "ipaddress.kubernetes.io/ip-family"

@@ -3,7 +3,6 @@
 #pragma once
 
 #include "proto/object/object.h"
-#include "proto/schema/device_kinds.h"
 
 /* A claim has this finalizer from its allocation by a scheduler until its deallocation. */
 #define RESOURCE_CLAIM_FINALIZER "resource.kubernetes.io/delete-protection"

@@ -2,27 +2,10 @@
 #include "proto/schema/schema.h"
 
 #include "base/mem.h"
-#include "proto/schema/address_kinds.h"
-#include "proto/schema/device_kinds.h"
 #include "proto/schema/schema_custom.h"
 #include "proto/schema/schema_tables.h"
 
-#include <assert.h>
-#include <pthread.h>
 #include <stdlib.h>
-
-const struct kind *kind_pod, *kind_node, *kind_namespace, *kind_replicaset, *kind_rc, *kind_secret,
-    *kind_configmap, *kind_serviceaccount, *kind_service, *kind_endpoints, *kind_event, *kind_lease,
-    *kind_crd, *kind_limitrange, *kind_quota, *kind_pvc, *kind_pv, *kind_priorityclass,
-    *kind_storageclass, *kind_runtimeclass, *kind_job, *kind_endpointslice, *kind_component,
-    *kind_apiservice, *kind_ingress, *kind_ingressclass, *kind_role, *kind_clusterrole,
-    *kind_binding, *kind_clusterbinding, *kind_flowschema, *kind_flowlevel, *kind_daemonset,
-    *kind_deployment, *kind_statefulset, *kind_cronjob, *kind_controllerrevision, *kind_nodemetrics,
-    *kind_podmetrics, *kind_csr, *kind_networkpolicy, *kind_trustbundle, *kind_podcertificate,
-    *kind_migration;
-const struct kind *kind_ipaddress, *kind_servicecidr;
-const struct kind *kind_resourceclaim, *kind_resourceclaimtemplate, *kind_resourceslice,
-    *kind_deviceclass, *kind_devicetaintrule;
 
 unsigned kind_builtin_count(void)
 {
@@ -145,76 +128,4 @@ const struct field *type_field(const struct type *type, struct str name)
         bsearch(&name, type->fields, type->field_count, sizeof *type->fields, order_field);
     if (found) *guess = (uint8_t)(found - type->fields);
     return found;
-}
-
-static void schema_init_once(void)
-{
-    static const struct {
-        const struct kind **slot;
-        const char *key;
-    } named[] = {
-        {.slot = &kind_pod, .key = "pods"},
-        {.slot = &kind_node, .key = "nodes"},
-        {.slot = &kind_namespace, .key = "namespaces"},
-        {.slot = &kind_replicaset, .key = "replicasets.apps"},
-        {.slot = &kind_rc, .key = "replicationcontrollers"},
-        {.slot = &kind_secret, .key = "secrets"},
-        {.slot = &kind_configmap, .key = "configmaps"},
-        {.slot = &kind_serviceaccount, .key = "serviceaccounts"},
-        {.slot = &kind_service, .key = "services"},
-        {.slot = &kind_endpoints, .key = "endpoints"},
-        {.slot = &kind_event, .key = "events"},
-        {.slot = &kind_lease, .key = "leases.coordination.k8s.io"},
-        {.slot = &kind_crd, .key = "customresourcedefinitions.apiextensions.k8s.io"},
-        {.slot = &kind_limitrange, .key = "limitranges"},
-        {.slot = &kind_quota, .key = "resourcequotas"},
-        {.slot = &kind_pvc, .key = "persistentvolumeclaims"},
-        {.slot = &kind_pv, .key = "persistentvolumes"},
-        {.slot = &kind_priorityclass, .key = "priorityclasses.scheduling.k8s.io"},
-        {.slot = &kind_storageclass, .key = "storageclasses.storage.k8s.io"},
-        {.slot = &kind_runtimeclass, .key = "runtimeclasses.node.k8s.io"},
-        {.slot = &kind_job, .key = "jobs.batch"},
-        {.slot = &kind_endpointslice, .key = "endpointslices.discovery.k8s.io"},
-        {.slot = &kind_component, .key = "componentstatuses"},
-        {.slot = &kind_apiservice, .key = "apiservices.apiregistration.k8s.io"},
-        {.slot = &kind_ingress, .key = "ingresses.networking.k8s.io"},
-        {.slot = &kind_ingressclass, .key = "ingressclasses.networking.k8s.io"},
-        {.slot = &kind_role, .key = "roles.rbac.authorization.k8s.io"},
-        {.slot = &kind_clusterrole, .key = "clusterroles.rbac.authorization.k8s.io"},
-        {.slot = &kind_binding, .key = "rolebindings.rbac.authorization.k8s.io"},
-        {.slot = &kind_clusterbinding, .key = "clusterrolebindings.rbac.authorization.k8s.io"},
-        {.slot = &kind_daemonset, .key = "daemonsets.apps"},
-        {.slot = &kind_deployment, .key = "deployments.apps"},
-        {.slot = &kind_statefulset, .key = "statefulsets.apps"},
-        {.slot = &kind_controllerrevision, .key = "controllerrevisions.apps"},
-        {.slot = &kind_cronjob, .key = "cronjobs.batch"},
-        {.slot = &kind_nodemetrics, .key = "nodes.metrics.k8s.io"},
-        {.slot = &kind_podmetrics, .key = "pods.metrics.k8s.io"},
-        {.slot = &kind_csr, .key = "certificatesigningrequests.certificates.k8s.io"},
-        {.slot = &kind_networkpolicy, .key = "networkpolicies.networking.k8s.io"},
-        {.slot = &kind_ipaddress, .key = "ipaddresses.networking.k8s.io"},
-        {.slot = &kind_servicecidr, .key = "servicecidrs.networking.k8s.io"},
-        {.slot = &kind_resourceclaim, .key = "resourceclaims.resource.k8s.io"},
-        {.slot = &kind_resourceclaimtemplate, .key = "resourceclaimtemplates.resource.k8s.io"},
-        {.slot = &kind_resourceslice, .key = "resourceslices.resource.k8s.io"},
-        {.slot = &kind_deviceclass, .key = "deviceclasses.resource.k8s.io"},
-        {.slot = &kind_devicetaintrule, .key = "devicetaintrules.resource.k8s.io"},
-        {.slot = &kind_trustbundle, .key = "clustertrustbundles.certificates.k8s.io"},
-        {.slot = &kind_podcertificate, .key = "podcertificaterequests.certificates.k8s.io"},
-        {.slot = &kind_migration, .key = "storageversionmigrations.storagemigration.k8s.io"},
-        {.slot = &kind_flowschema, .key = "flowschemas.flowcontrol.apiserver.k8s.io"},
-        {.slot = &kind_flowlevel,
-         .key = "prioritylevelconfigurations.flowcontrol.apiserver.k8s.io"},
-    };
-    for (size_t i = 0; i < COUNT_OF(named); i++) {
-        *named[i].slot = kind_by_key(str_of(named[i].key));
-        assert(*named[i].slot);
-    }
-}
-
-void schema_init(void)
-{
-    /* The pointers are written only once, because other threads may already be reading them. */
-    static pthread_once_t once = PTHREAD_ONCE_INIT;
-    pthread_once(&once, schema_init_once);
 }

@@ -233,15 +233,17 @@ struct schema_bootstrap_object {
 extern const struct schema_bootstrap_object schema_bootstrap_objects[];
 extern const unsigned schema_bootstrap_object_count;
 
-/* The built-in kinds that code refers to directly. schema_init sets these pointers. */
-extern const struct kind *kind_pod, *kind_node, *kind_namespace, *kind_replicaset, *kind_rc,
-    *kind_secret, *kind_configmap, *kind_serviceaccount, *kind_service, *kind_endpoints,
-    *kind_event, *kind_lease, *kind_crd, *kind_limitrange, *kind_quota, *kind_pvc, *kind_pv,
-    *kind_priorityclass, *kind_storageclass, *kind_runtimeclass, *kind_job, *kind_endpointslice,
-    *kind_component, *kind_apiservice, *kind_ingress, *kind_ingressclass, *kind_role,
-    *kind_clusterrole, *kind_binding, *kind_clusterbinding, *kind_flowschema, *kind_flowlevel,
-    *kind_daemonset, *kind_deployment, *kind_statefulset, *kind_cronjob, *kind_controllerrevision,
-    *kind_nodemetrics, *kind_podmetrics, *kind_csr, *kind_networkpolicy, *kind_trustbundle,
-    *kind_podcertificate, *kind_migration;
-/* Sets the kind_ pointers. Call it when the process starts; further calls do nothing. */
-void schema_init(void);
+/* The built-in kinds that code refers to directly. The column `variable` of kinds.tsv defines these pointers. */
+extern const struct kind *kind_apiservice, *kind_attachment, *kind_binding, *kind_clusterbinding,
+    *kind_clusterrole, *kind_component, *kind_configmap, *kind_controllerrevision, *kind_crd,
+    *kind_cronjob, *kind_csicapacity, *kind_csidriver, *kind_csinode, *kind_csr, *kind_daemonset,
+    *kind_deployment, *kind_deviceclass, *kind_devicetaintrule, *kind_endpoints,
+    *kind_endpointslice, *kind_event, *kind_flowlevel, *kind_flowschema, *kind_hpa, *kind_ingress,
+    *kind_ingressclass, *kind_ipaddress, *kind_job, *kind_lease, *kind_limitrange, *kind_migration,
+    *kind_mutating_binding, *kind_mutating_policy, *kind_mutating_webhooks, *kind_namespace,
+    *kind_networkpolicy, *kind_node, *kind_nodemetrics, *kind_pdb, *kind_pod, *kind_podcertificate,
+    *kind_podmetrics, *kind_priorityclass, *kind_pv, *kind_pvc, *kind_quota, *kind_rc,
+    *kind_replicaset, *kind_resourceclaim, *kind_resourceclaimtemplate, *kind_resourceslice,
+    *kind_role, *kind_runtimeclass, *kind_secret, *kind_service, *kind_serviceaccount,
+    *kind_servicecidr, *kind_statefulset, *kind_storageclass, *kind_trustbundle,
+    *kind_validating_binding, *kind_validating_policy, *kind_validating_webhooks;

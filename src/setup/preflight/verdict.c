@@ -13,7 +13,6 @@
 #include "proto/object/owners.h"
 #include "proto/object/pod.h"
 #include "proto/record/record.h"
-#include "proto/schema/device_kinds.h"
 
 struct stored_object {
     const struct kind_version *listed;

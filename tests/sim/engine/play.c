@@ -56,7 +56,6 @@ static void sim_form_cluster(struct sim *s)
 
 void sim_behavior(struct sim *s)
 {
-    schema_init();
     if (s->sites) return site_profile_play(s);
     sim_form_cluster(s);
     kubelets_start(s);

@@ -173,7 +173,6 @@ static inline void fixture_settle(struct fixture *s)
 static inline struct fixture *fixture_open_as(const struct controller_times *times,
                                               const struct system_options *more)
 {
-    schema_init();
     struct fixture *s = mem_new(struct fixture);
     s->host = (struct host){fixture_monotonic, fixture_wall, fixture_random, fixture_cost};
     s->now_ms = 1000;

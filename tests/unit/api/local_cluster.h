@@ -206,7 +206,6 @@ static inline void local_create(struct local_cluster *c, const struct kind *kind
 static inline struct local_cluster *local_cluster_new(void)
 {
     struct local_cluster *c = mem_new(struct local_cluster);
-    schema_init();
     c->seal_key.count = 1;
     c->host = (struct host){local_monotonic_ms, local_wall_ms, local_random, NULL};
     c->gate = (struct gate){.query = local_gate_query,

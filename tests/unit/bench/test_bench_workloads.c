@@ -316,7 +316,6 @@ int main(void)
         cmocka_unit_test(throughput_is_sampled_as_in_scheduler_perf),
         cmocka_unit_test(a_time_limit_keeps_the_scheduler_busy_and_ends_soon),
     };
-    schema_init();
     arena = arena_new();
     int failures = cmocka_run_group_tests(tests, NULL, NULL);
     arena_free(arena);

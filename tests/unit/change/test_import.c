@@ -18,7 +18,6 @@ static struct import_plan plan;
 static int start_plan(void **state)
 {
     (void)state;
-    schema_init();
     import_plan_init(&plan);
     import_add_namespace(&plan, STR("n"));
     return 0;

@@ -321,7 +321,6 @@ static void a_gap_hides_only_its_kinds_and_times(void **state)
 
 int main(void)
 {
-    schema_init();
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_namespace_comes_back_in_order_without_what_others_make),
         cmocka_unit_test(only_what_people_added_is_called_so),

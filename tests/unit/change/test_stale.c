@@ -253,6 +253,5 @@ int main(void)
         cmocka_unit_test(a_starting_pod_without_a_trace_goes_only_if_the_diagnosis_agrees),
         cmocka_unit_test(only_the_namespaces_of_failing_pods_are_diagnosed_unless_they_are_many),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -33,7 +33,6 @@ static void following_a_log_with_a_damaged_first_segment_ends_with_an_error(void
 
 int main(void)
 {
-    schema_init();
     const struct CMUnitTest tests[] = {
         story(following_a_log_with_a_damaged_first_segment_ends_with_an_error),
     };

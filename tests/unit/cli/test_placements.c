@@ -132,6 +132,5 @@ int main(void)
         cmocka_unit_test(pods_of_daemon_sets_do_not_keep_a_node_in_use),
         cmocka_unit_test(pods_that_wait_or_come_on_top_have_not_moved),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

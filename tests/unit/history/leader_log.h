@@ -128,7 +128,6 @@ static inline void leader_reset(struct leader_log *l)
 static inline int leader_setup(void **state)
 {
     struct leader_log *l = *state = mem_new(struct leader_log);
-    schema_init();
     trace_level = TRACE_ERROR;
     l->descriptors = open_descriptor_count();
     if (scratch_setup((void **)&l->t)) return -1;

@@ -54,7 +54,6 @@ static void a_static_pod_has_no_resource_claims(void **state)
                                 "resourceClaims: [{name: a, resourceClaimName: a}]}}");
     struct manifest manifest;
     struct error err = {0};
-    schema_init();
     assert_int_equal(manifest_read(text, "n1", "a.yaml", &manifest, &err), E_INVALID);
     assert_non_null(strstr(err.text, "may not reference resourceClaims"));
 }
@@ -66,7 +65,6 @@ static void a_static_pod_says_where_it_comes_from(void **state)
                                 "spec: {containers: [{name: a, image: a}]}}");
     struct manifest manifest;
     struct error err = {0};
-    schema_init();
     assert_int_equal(manifest_read(text, "n1", "a.yaml", &manifest, &err), 0);
     struct mp notes = doc_path(manifest.body, "metadata.annotations");
     assert_true(mp_is(mp_get(notes, "kubernetes.io/config.hash"), manifest.hash));

@@ -60,7 +60,6 @@ static void totals_are_those_of_a_kubelet(void **state)
 static void a_pod_that_is_not_resized_holds_what_its_spec_says(void **state)
 {
     (void)state;
-    schema_init();
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
         doc_auto struct doc *spec = fixture_doc(cases[i].spec);
         buf_auto struct buf allocated = BUF_INIT, resources = BUF_INIT;

@@ -76,6 +76,5 @@ int main(void)
         cmocka_unit_test(anything_else_is_refused),
         cmocka_unit_test(a_new_node_gets_labels_and_taints),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -185,6 +185,5 @@ int main(void)
         cmocka_unit_test(an_upgrade_and_its_rollout_are_one_change),
         cmocka_unit_test(only_what_reached_the_cluster_is_a_change),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -299,6 +299,5 @@ int main(void)
         cmocka_unit_test(an_object_ends_before_its_namespace_is_replaced),
         cmocka_unit_test(a_damaged_log_never_gives_a_wrong_value_or_author),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -185,6 +185,5 @@ int main(void)
         cmocka_unit_test(a_helm_record_keeps_only_a_summary),
         cmocka_unit_test(the_digest_key_lasts_and_its_loss_is_reported),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

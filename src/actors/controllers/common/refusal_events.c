@@ -3,7 +3,6 @@
 #include "actors/controllers/common/recorder.h"
 #include "base/mem.h"
 #include "proto/object/owners.h"
-#include "proto/schema/device_kinds.h"
 
 struct refusal_events {
     struct refusal_watcher watcher;

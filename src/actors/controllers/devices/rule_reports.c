@@ -8,7 +8,6 @@
 #include "base/work.h"
 #include "proto/object/condition.h"
 #include "proto/object/object_fields.h"
-#include "proto/schema/device_kinds.h"
 
 #define EVICTION_CONDITION "EvictionInProgress"
 

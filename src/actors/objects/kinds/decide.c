@@ -4,7 +4,6 @@
 #include "actors/objects/kinds/kinds_internal.h"
 #include "proto/codec/mp_memo.h"
 #include "proto/log/erasure.h"
-#include "proto/schema/device_kinds.h"
 
 static decide_fn *decide_fn_of(const struct kind *kind)
 {

@@ -3,7 +3,6 @@
 #include "base/mem.h"
 #include "net/tls/node_client.h"
 #include "proto/node/local_path.h"
-#include "proto/schema/device_kinds.h"
 
 /* The objects that a permission covers. */
 enum scope {

@@ -4,7 +4,6 @@
 #include "kube/references/references.h"
 #include "proto/node/local_path.h"
 #include "proto/object/pod.h"
-#include "proto/schema/device_kinds.h"
 
 /* Appends the reason for a refusal to `why`, and nothing if the write is allowed. */
 typedef void restriction_fn(const struct node_write *w, struct buf *why);

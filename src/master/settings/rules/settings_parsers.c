@@ -113,7 +113,6 @@ int setting_parse_duration(const struct setting_input *in, struct buf *out, stru
 
 int setting_parse_keep_past(const struct setting_input *in, struct buf *out, struct error *err)
 {
-    schema_init();
     int rc = keep_policy_put_canonical(in->text.p, out, err);
     return rc ? error_wrap(err, rc, "%s", in->label) : 0;
 }

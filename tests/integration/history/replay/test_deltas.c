@@ -61,7 +61,6 @@ static struct leader *leader_new(struct scratch *t, unsigned seed, unsigned padd
 {
     static const struct store_identity identity = {"5f0e2c0a-0000-4000-8000-000000000001", 1};
     struct leader *l = mem_new(struct leader);
-    schema_init();
     t->options.no_sync = t->options.no_fork = true;
     scratch_open(t);
     assert_ok(t, store_identity_set(t->store, &identity, &t->err));

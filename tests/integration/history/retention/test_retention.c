@@ -27,7 +27,6 @@ struct fixture {
 static struct keep_policy policy_of(const char *text)
 {
     struct keep_policy p;
-    schema_init();
     assert_int_equal(keep_policy_parse(text, &p, NULL), 0);
     return p;
 }
@@ -106,7 +105,6 @@ static struct fixture fixture_begin(struct scratch *t, unsigned count)
 {
     static const struct store_identity identity = {"5f0e2c0a-0000-4000-8000-000000000001", 1};
     struct fixture s = {.t = t};
-    schema_init();
     scratch_open(t);
     assert_ok(t, store_identity_set(t->store, &identity, &t->err));
     append(&s, count);

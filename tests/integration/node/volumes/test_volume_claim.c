@@ -155,7 +155,6 @@ static void local_volumes_need_their_node(void **state)
                         "{\"key\":\"zone\",\"operator\":\"In\",\"values\":[\"" name "\"]}]}]}}")
     static const char node[] = "{\"metadata\":{\"name\":\"n1\",\"labels\":{\"zone\":\"a\"}}}";
     struct fixture s;
-    schema_init();
     api_open(&s, CLAIM_POD(""), NULL);
     assert_int_equal(make_from(&s, ZONE("b"), node), E_CONFLICT);
     assert_non_null(strstr(s.err.text, "NodeAffinity check failed: no matching NodeSelectorTerms"));

@@ -237,7 +237,6 @@ static int64_t replicas(struct fixture *s)
 static void an_autoscaler_follows_the_metric_of_an_object(void **state)
 {
     (void)state;
-    const struct kind *kind_hpa = kind_by_key(STR("horizontalpodautoscalers.autoscaling"));
     struct fixture *s = open_with_caller();
     fixture_create_node(s, "n1");
     fixture_create(

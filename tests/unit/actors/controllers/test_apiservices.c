@@ -72,13 +72,6 @@ static void only_apiservices_without_a_server_are_marked_available(void **state)
     fixture_close(s);
 }
 
-static int setup(void **state)
-{
-    (void)state;
-    schema_init();
-    return 0;
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -86,5 +79,5 @@ int main(void)
         cmocka_unit_test(a_definition_has_an_apiservice_while_it_is_served),
         cmocka_unit_test(only_apiservices_without_a_server_are_marked_available),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,10 @@
 /* HorizontalPodAutoscalers: they scale their target by what nodes report, and say why. */
 #include "actors/fixture.h"
 
-static const struct kind *kind_hpa;
-
 /* Two nodes, and a ReplicaSet "web" whose pods request 100m and 100Mi. */
 static struct fixture *open_with_web(int replicas)
 {
     struct fixture *s = fixture_open(&fixture_times);
-    kind_hpa = kind_by_key(STR("horizontalpodautoscalers.autoscaling"));
     fixture_create_node(s, "n1");
     fixture_create_node(s, "n2");
     mem_auto char *web = mem_printf(
@@ -410,7 +407,6 @@ static void the_autoscaler_takes_the_replicas_from_their_manager(void **state)
 {
     (void)state;
     struct fixture *s = fixture_open(&fixture_times);
-    kind_hpa = kind_by_key(STR("horizontalpodautoscalers.autoscaling"));
     fixture_create(
         s, kind_replicaset,
         "{'metadata':{'name':'web','managedFields':[{'manager':'helm','operation':'Apply','"

@@ -46,7 +46,6 @@ static void flow_schemas_are_restored(void **state)
 static void the_kubernetes_service_leads_to_the_masters(void **state)
 {
     (void)state;
-    schema_init();
     static const char *const addresses[] = {"10.0.0.1:6443", "10.0.0.2:6443", "[::1]:7443"};
     const struct ip_range services[] = {{{4, {10, 9}}, 16}, {{16, {0xfd, 9}}, 108}};
     struct system_options options = {.api_addresses = addresses,

@@ -92,7 +92,6 @@ static struct object *object_of(const struct kind *kind, const char *spec, const
 static void a_status_that_lags_is_read_with_care(void **state)
 {
     (void)state;
-    schema_init();
     struct object *deployment = object_of(
         kind_deployment, "{'spec':{'replicas':10,'template':{'metadata':{'name':'new'}}}}", "{}");
     struct object *set = object_of(kind_replicaset, "{'spec':{'replicas':8,'template':{}}}",

@@ -370,6 +370,5 @@ int main(void)
         cmocka_unit_test(a_budget_that_a_finalizer_keeps_still_counts),
         cmocka_unit_test(a_pod_with_two_budgets_is_reported),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -441,6 +441,5 @@ int main(void)
         cmocka_unit_test(a_deleted_service_follows_its_pods_but_gets_no_new_slices),
         cmocka_unit_test(a_service_that_orphans_its_slices_is_removed),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -207,6 +207,5 @@ int main(void)
         cmocka_unit_test(addresses_beyond_the_limit_are_reported),
         cmocka_unit_test(a_service_keeps_its_mirrors_until_it_is_gone),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -200,7 +200,6 @@ static void run(uint64_t seed)
 static void a_new_leader_finds_nothing_to_correct(void **state)
 {
     (void)state;
-    schema_init();
     for (uint64_t seed = 1; seed <= 8; seed++) run(seed);
 }
 

@@ -234,7 +234,6 @@ static void generated_names_are_valid_at_any_length(void **state)
 {
     (void)state;
     char pod_name[253], entry[63], name[GENERATED_CLAIM_NAME];
-    schema_init();
     memset(entry, 'e', sizeof entry);
     for (size_t i = 0; i < sizeof pod_name; i++) pod_name[i] = i % 2 ? '.' : 'p';
     for (size_t length = 1; length <= sizeof pod_name; length += 2) {

@@ -200,7 +200,6 @@ static void another_name_is_found_if_one_is_taken(void **state)
 static void a_later_default_does_not_change_a_template(void **state)
 {
     (void)state;
-    schema_init();
 #define FROM_FILE(more)                                                                            \
     "{'spec':{'containers':[{'name':'c','env':[{'name':'A','valueFrom':{'fileKeyRef':{'key':'"     \
     "A'" more "}}}]}]}}"
@@ -214,7 +213,6 @@ static void a_later_default_does_not_change_a_template(void **state)
 static void templates_are_compared_by_what_they_mean(void **state)
 {
     (void)state;
-    schema_init();
     static const struct {
         const char *spec;
         bool same;

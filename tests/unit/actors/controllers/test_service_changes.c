@@ -232,6 +232,5 @@ int main(void)
         cmocka_unit_test(refused_slices_do_not_hold_back_the_others),
         cmocka_unit_test(a_budget_follows_random_changes_of_deployments),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -309,6 +309,5 @@ int main(void)
         cmocka_unit_test(autoscalers_work_in_steps),
         cmocka_unit_test(a_pod_of_an_exported_service_costs_one_copy),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -245,6 +245,5 @@ int main(void)
         cmocka_unit_test(a_pod_of_a_daemon_set_costs_the_same_at_any_size),
         cmocka_unit_test(a_daemon_set_scans_the_nodes_in_turns),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

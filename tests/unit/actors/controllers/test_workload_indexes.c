@@ -220,6 +220,5 @@ int main(void)
         cmocka_unit_test(a_new_leader_agrees_about_a_stateful_set),
         cmocka_unit_test(a_new_leader_agrees_about_a_daemon_set),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

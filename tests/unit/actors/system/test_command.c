@@ -46,7 +46,6 @@ static void nobody_is_told(struct command *c, const struct result *r)
 static void a_copy_has_the_same_content_and_no_callback(void **state)
 {
     (void)state;
-    schema_init();
     struct command *c = command_full();
     c->done = nobody_is_told;
     c->data = &c;
@@ -66,7 +65,6 @@ static void a_copy_has_the_same_content_and_no_callback(void **state)
 static void an_encoded_command_keeps_every_field(void **state)
 {
     (void)state;
-    schema_init();
     struct command *c = command_full(), *there;
     buf_auto struct buf bytes = BUF_INIT;
     struct error err;
@@ -120,7 +118,6 @@ static void the_leader_learns_the_sender_also_from_an_older_master(void **state)
         {"ann", "{'groups':['system:masters'],'actingGroups':['a']}", 3, SENDER_USER,
          EPOCH_NEVER_REVOKED},
     };
-    schema_init();
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
         struct command *c = forwarded(cases[i].user, cases[i].client, cases[i].missing);
         assert_int_equal(c->sender, cases[i].sender);
@@ -145,7 +142,6 @@ static int forward(const struct kind *kind, const char *ns, struct str name)
 static void every_command_that_the_api_can_make_is_decoded(void **state)
 {
     (void)state;
-    schema_init();
     char long_name[2 * ACTOR_NAME_MAX];
     memset(long_name, 'x', sizeof long_name);
     for (unsigned i = 0; i < kind_builtin_count(); i++) {

@@ -415,6 +415,5 @@ int main(void)
         cmocka_unit_test(a_joint_write_fails_if_admission_undoes_or_redirects_a_part),
         cmocka_unit_test(a_part_of_a_joint_write_may_change_nothing_and_all_share_one_limit),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

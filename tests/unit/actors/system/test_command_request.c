@@ -184,6 +184,5 @@ int main(void)
         cmocka_unit_test(bindings_and_evictions_post_objects_of_their_own),
         cmocka_unit_test(a_mutation_replaces_the_parts_that_the_command_writes),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -79,7 +79,6 @@ static void an_older_master_would_not_understand_it(void **state)
 
 int main(void)
 {
-    schema_init();
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_erasure_leaves_the_object_as_it_is),
         cmocka_unit_test(an_outdated_plan_is_refused),

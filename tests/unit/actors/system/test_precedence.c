@@ -110,6 +110,5 @@ int main(void)
         cmocka_unit_test(precedence_lapses_and_never_delays_the_cluster_itself),
         cmocka_unit_test(a_deletion_outlasts_changes_during_its_reviews),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

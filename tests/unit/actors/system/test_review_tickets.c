@@ -156,6 +156,5 @@ int main(void)
         cmocka_unit_test(plugins_run_before_the_mutation_of_an_object_that_will_be_stored),
         cmocka_unit_test(one_kind_gets_three_quarters_of_each_limit),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

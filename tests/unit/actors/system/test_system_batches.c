@@ -272,6 +272,5 @@ int main(void)
         cmocka_unit_test(only_the_new_unbound_pod_of_a_client_is_placed_at_once),
         cmocka_unit_test(a_master_stops_at_a_committed_entry_that_it_cannot_apply),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -325,6 +325,5 @@ int main(void)
         cmocka_unit_test(only_masters_write_a_reserved_secret_and_nothing_stops_them),
         cmocka_unit_test(an_object_that_resembles_a_reserved_secret_is_ordinary),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

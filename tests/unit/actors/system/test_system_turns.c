@@ -227,6 +227,5 @@ int main(void)
         cmocka_unit_test(pod_statuses_get_a_quarter_a_half_or_all_of_an_entry),
         cmocka_unit_test(commands_wait_until_their_quota_is_counted),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

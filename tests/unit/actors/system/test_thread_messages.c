@@ -112,6 +112,5 @@ int main(void)
         cmocka_unit_test(a_batch_of_changes_keeps_its_objects_until_its_last_reference),
         cmocka_unit_test(a_status_keeps_copies_of_texts_and_can_be_filled_again),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

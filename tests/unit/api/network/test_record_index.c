@@ -166,7 +166,6 @@ static void step(struct fixture *s)
 static void readers_end_with_what_there_is(void **state)
 {
     (void)state;
-    schema_init();
     for (unsigned seed = 1; seed <= 20; seed++) {
         struct fixture *s = mem_new(struct fixture);
         s->random = seed;
@@ -208,7 +207,6 @@ static void what_has_gone_does_not_fill_the_memory(void **state)
     struct record_reader old = {0, 10}, new = {0};
     buf_auto struct buf bytes = BUF_INIT;
     (void)state;
-    schema_init();
     record_index_init(&x);
     record_index_loaded(&x, 10);
     for (unsigned i = 0; i < MANY; i++) pass_by(&x, i);

@@ -364,7 +364,6 @@ static void keep(struct snapshots *all, uint64_t revision, size_t objects, bool 
 static void old_snapshots_are_dropped_and_expire(void **state)
 {
     (void)state;
-    schema_init();
     struct snapshots *all = snapshots_new();
     for (unsigned i = 1; i <= SNAPSHOTS_MAX + 3; i++) keep(all, i, 0, false);
     assert_int_equal(all->count, SNAPSHOTS_MAX);
@@ -381,7 +380,6 @@ static void as_many_snapshots_are_kept_as_fit_into_the_memory(void **state)
 {
     enum { LISTS = 500, OBJECTS = 10000 };
     (void)state;
-    schema_init();
     struct snapshots *all = snapshots_new();
     all->bytes_max /= 10;
     for (unsigned i = 1; i <= LISTS; i++) keep(all, i, OBJECTS, false);

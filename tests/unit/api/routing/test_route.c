@@ -129,7 +129,6 @@ static void paths_that_are_not_served_are_unknown(void **state)
 
 int main(void)
 {
-    schema_init();
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(discovery_paths_are_recognized),
         cmocka_unit_test(an_object_is_found_by_its_path),

@@ -112,6 +112,5 @@ int main(void)
         cmocka_unit_test(only_what_the_scope_lacks_is_reported),
         cmocka_unit_test(similar_gaps_share_a_sentence),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

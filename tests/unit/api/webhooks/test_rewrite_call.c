@@ -24,7 +24,6 @@ static struct api_call *rewrite(const struct seal_keys *keys)
 {
     struct webhooks w = {.options.seal_key = keys};
     struct api_call *c = mem_new(struct api_call);
-    schema_init();
     c->rewrite.objects = mem_alloc(3 * sizeof(struct object *));
     c->rewrite.objects[c->rewrite.count++] = secret_new("old", &old_key);
     c->rewrite.objects[c->rewrite.count++] = secret_new("current", &new_key);

@@ -139,7 +139,6 @@ static struct fixture *fixture_new(struct scratch *t, uint64_t seed)
     struct fixture *s = mem_new(struct fixture);
     *s = (struct fixture){.t = t, .seed = seed};
     for (unsigned i = 0; i < NAMES; i++) s->now[i] = s->in_status[i] = -1;
-    schema_init();
     t->options.no_sync = true;
     t->options.segment_bytes = 64 << 10;
     scratch_open(t);

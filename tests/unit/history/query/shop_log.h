@@ -83,7 +83,6 @@ static inline uint64_t add(struct fixture *s, const struct step *step)
 static inline struct fixture fixture_new(struct scratch *t)
 {
     static const struct store_identity identity = {"5f0e2c0a-0000-4000-8000-000000000001", 1};
-    schema_init();
     t->options.no_sync = true;
     scratch_open(t);
     assert_ok(t, store_identity_set(t->store, &identity, &t->err));

@@ -104,7 +104,6 @@ static struct fixture fixture_new(struct scratch *t)
     const char *text = getenv("SEED");
     struct fixture s = {.t = t, .seed = text ? (unsigned)atoi(text) : 5};
     srand(s.seed);
-    schema_init();
     t->options.no_sync = true;
     t->options.segment_bytes = 0;
     scratch_open(t);

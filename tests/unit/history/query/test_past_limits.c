@@ -41,7 +41,6 @@ static void append_event(struct scratch *t, uint64_t revision, enum event_type t
 static struct past_log log_new(struct scratch *t)
 {
     static const struct store_identity identity = {"5f0e2c0a-0000-4000-8000-000000000001", 1};
-    schema_init();
     t->options.no_sync = true;
     scratch_open(t);
     assert_ok(t, store_identity_set(t->store, &identity, &t->err));

@@ -37,7 +37,6 @@ static inline struct doc *doc_of_json(const char *json)
 static inline struct written_log written_log_new(struct scratch *t)
 {
     static const struct store_identity identity = {"5f0e2c0a-0000-4000-8000-000000000001", 1};
-    schema_init();
     t->options.no_sync = true;
     scratch_open(t);
     assert_ok(t, store_identity_set(t->store, &identity, &t->err));

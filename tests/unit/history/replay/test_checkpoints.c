@@ -109,6 +109,5 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test_setup_teardown(
         states_are_those_of_a_replay_from_the_beginning, scratch_setup, scratch_teardown)};
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -13,7 +13,6 @@
 static void queries_cannot_fill_the_table_of_kinds(void **state)
 {
     (void)state;
-    schema_init();
     for (unsigned i = 0; i < 3 * IDLE_KINDS_KEPT; i++) {
         KIND_GUARD;
         mem_auto char *name = mem_printf("guess%u.example.com", i);

@@ -217,7 +217,6 @@ static void a_keyframe_that_two_threads_load_is_checked_in_every_part(void **sta
 
 int main(void)
 {
-    schema_init();
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_keyframe_that_two_threads_load_is_checked_in_every_part,
                                         scratch_setup, scratch_teardown),

@@ -10,7 +10,6 @@
 static void reading_changes_nothing(void **state)
 {
     (void)state;
-    schema_init();
     struct world *w = world_new("5f0e2c0a-0000-4000-8000-000000000001");
     world_actor_make(w, kind_pod, istr_get(STR("default")), STR("web-1"));
     world_actor_make(w, kind_configmap, istr_get(STR("default")), STR("web"));

@@ -26,7 +26,6 @@ static void every_way_to_keep_less_is_noticed(void **state)
         {.before = "size=1Gi,people=5y", .after = "size=2Gi,people=5y"},
         {.before = "30d,size=1Gi", .after = "forever"},
     };
-    schema_init();
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
         struct keep_policy before, after;
         assert_int_equal(keep_policy_parse(cases[i].before, &before, NULL), 0);

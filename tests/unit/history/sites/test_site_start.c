@@ -150,7 +150,6 @@ static void the_founding_entries_of_a_promotion_never_change(void **state)
 
 int main(void)
 {
-    schema_init();
     const struct CMUnitTest tests[] = {
         story(the_file_is_read_as_it_was_written),
         story(a_damaged_or_shortened_file_is_refused),

@@ -414,6 +414,5 @@ int main(void)
         story(damaged_entries_are_not_the_signed_past),
         story(a_head_that_was_not_signed_so_is_refused),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

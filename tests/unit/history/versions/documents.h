@@ -25,7 +25,6 @@ static inline struct mp parse(const char *yaml, struct buf *packed)
 
 static inline const struct type *pod_type(void)
 {
-    schema_init();
     return type_by_name("core.v1.Pod");
 }
 

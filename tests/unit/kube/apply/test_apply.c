@@ -9,13 +9,6 @@ static struct causes conflicts;
 static struct error err;
 static struct str through; /* the subresource that is written */
 
-static int begin(void **state)
-{
-    (void)state;
-    schema_init();
-    return 0;
-}
-
 static void forget(void)
 {
     buf_free(&live);
@@ -509,5 +502,5 @@ int main(void)
         STEP_TEST(a_manager_owns_the_status_apart_from_the_rest),
         STEP_TEST(what_a_manager_applied_before_is_no_conflict),
     };
-    return cmocka_run_group_tests(tests, begin, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -29,7 +29,6 @@ static void assert_set(const struct fieldset *s, const char *expected)
 static int begin(void **state)
 {
     (void)state;
-    schema_init();
     arena = arena_new();
     return 0;
 }

@@ -32,13 +32,6 @@ static void track(const struct writer *w, const char *before, const char *after,
     }
 }
 
-static int begin(void **state)
-{
-    (void)state;
-    schema_init();
-    return 0;
-}
-
 #define OLD(fields)                                                                                \
     "'managedFields':[{'manager':'a','operation':'Update','apiVersion':'v1','time':"               \
     "'2026-01-01T00:00:00Z','fieldsType':'FieldsV1','fieldsV1':" fields "}]"
@@ -353,5 +346,5 @@ int main(void)
         cmocka_unit_test(tracking_a_create_gives_the_result_of_a_comparison),
         cmocka_unit_test(duplicate_elements_of_a_create_are_left_to_the_comparison),
     };
-    return cmocka_run_group_tests(tests, begin, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -157,13 +157,6 @@ static void apply_keeps_every_field(void **state)
     }
 }
 
-static int setup(void **state)
-{
-    (void)state;
-    schema_init();
-    return 0;
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -171,5 +164,5 @@ int main(void)
         cmocka_unit_test(protobuf_keeps_every_field),
         cmocka_unit_test(apply_keeps_every_field),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -227,6 +227,5 @@ int main(void)
         cmocka_unit_test(empty_selectors_of_budgets_are_converted),
         cmocka_unit_test(errors_name_the_fields_of_the_version),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

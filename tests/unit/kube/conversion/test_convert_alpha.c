@@ -125,13 +125,6 @@ static void the_conversion_strategy_is_converted(void **state)
                      "'webhook':{'clientConfig':{'url':'u'},'conversionReviewVersions':['v1']}}}}");
 }
 
-static int setup(void **state)
-{
-    (void)state;
-    schema_init();
-    return 0;
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -143,5 +136,5 @@ int main(void)
         cmocka_unit_test(missing_types_of_beta_schemas_are_added),
         cmocka_unit_test(the_conversion_strategy_is_converted),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

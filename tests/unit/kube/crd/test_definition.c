@@ -354,13 +354,6 @@ static void json_paths_select_values(void **state)
     }
 }
 
-static int setup(void **state)
-{
-    (void)state;
-    schema_init();
-    return 0;
-}
-
 /* The object is large enough for served_note_change. */
 static struct object *large_object(const struct definition *d, const char *spec)
 {
@@ -538,5 +531,5 @@ int main(void)
         cmocka_unit_test(a_root_that_preserves_fields_needs_no_type),
         cmocka_unit_test(the_root_restricts_the_version_of_a_write_but_not_a_status),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -346,6 +346,5 @@ int main(void)
         cmocka_unit_test(a_message_sees_the_previous_value_of_an_unchanged_field),
         cmocka_unit_test(plain_steps_are_canonical),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

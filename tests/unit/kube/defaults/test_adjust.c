@@ -118,13 +118,6 @@ static void the_health_check_port_follows_the_traffic_policy(void **state)
                  BALANCE IPS ",'allocateLoadBalancerNodePorts':false", INSIDE IPS);
 }
 
-static int setup(void **state)
-{
-    (void)state;
-    schema_init();
-    return 0;
-}
-
 #define FIVE_MINUTES(problem)                                                                      \
     "{'key':'node.kubernetes.io/" problem "','operator':'Exists','effect':'NoExecute',"            \
     "'tolerationSeconds':300}"
@@ -267,5 +260,5 @@ int main(void)
         cmocka_unit_test(a_type_without_node_ports_loses_them),
         cmocka_unit_test(the_health_check_port_follows_the_traffic_policy),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -335,13 +335,6 @@ static void single_address_and_list_are_kept_equal(void **state)
                         "status.podIP", "'1.1.1.1'");
 }
 
-static int setup(void **state)
-{
-    (void)state;
-    schema_init();
-    return 0;
-}
-
 static void a_negative_grace_period_becomes_one_only_in_pods(void **state)
 {
 #define GRACE "terminationGracePeriodSeconds"
@@ -395,5 +388,5 @@ int main(void)
         cmocka_unit_test(policies_limits_and_claims_are_completed),
         cmocka_unit_test(a_negative_grace_period_becomes_one_only_in_pods),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

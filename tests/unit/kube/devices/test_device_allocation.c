@@ -345,6 +345,5 @@ int main(void)
         FIXTURE_TEST(results_survive_a_full_cache),
         FIXTURE_TEST(a_search_reads_only_as_many_slices_as_it_needs),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -315,6 +315,5 @@ static void the_first_solution_is_found(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {FIXTURE_TEST(the_first_solution_is_found)};
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

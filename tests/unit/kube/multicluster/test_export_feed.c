@@ -275,6 +275,5 @@ int main(void)
         cmocka_unit_test(no_range_admits_an_address_of_the_clients_own_machine),
         cmocka_unit_test(ports_are_matched_by_number_and_the_order_of_clusters_does_not_matter),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,7 +10,6 @@ static struct object *object_from(const char *resource, const char *ns, const ch
     struct buf buf_auto whole = doc_of(json);
     struct object_parts parts;
     struct error err = {0};
-    schema_init();
     const struct kind *kind = kind_by_key(str_of(resource));
     assert_non_null(kind);
     assert_int_equal(object_split(kind, doc_mp(&whole), &parts, &err), 0);

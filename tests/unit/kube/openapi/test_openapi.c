@@ -262,7 +262,6 @@ static void common_fields_have_the_descriptions_of_kubernetes(void **state)
 
 int main(void)
 {
-    schema_init();
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_reference_of_version_2_leads_to_something),
         cmocka_unit_test(every_reference_of_version_3_leads_to_something),

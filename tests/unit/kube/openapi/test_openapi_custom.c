@@ -237,7 +237,6 @@ static void a_built_in_type_keeps_its_name(void **state)
 
 int main(void)
 {
-    schema_init();
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_custom_schema_is_published),
         cmocka_unit_test(version_2_leaves_out_what_it_cannot_say),

@@ -303,7 +303,6 @@ static void a_crd_kind_is_the_same_in_both_forms(void **state)
 
 int main(void)
 {
-    schema_init();
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_built_in_kinds_are_the_same_in_both_forms),
         cmocka_unit_test(a_crd_kind_is_the_same_in_both_forms),

@@ -360,13 +360,6 @@ static void large_maps_and_lists_are_patched_in_linear_time(void **state)
     assert_int_equal(mp_path(mp_read(out.data, out.len), "metadata.labels").count, many + 1);
 }
 
-static int setup(void **state)
-{
-    (void)state;
-    schema_init();
-    return 0;
-}
-
 static int teardown(void **state)
 {
     (void)state;
@@ -388,5 +381,5 @@ int main(void)
         cmocka_unit_test(strategic_directives_order_and_retain),
         cmocka_unit_test(large_maps_and_lists_are_patched_in_linear_time),
     };
-    return cmocka_run_group_tests(tests, setup, teardown);
+    return cmocka_run_group_tests(tests, NULL, teardown);
 }

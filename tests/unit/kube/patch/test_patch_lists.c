@@ -225,13 +225,6 @@ static void random_lists_are_merged_as_the_slow_way_does(void **state)
     }
 }
 
-static int setup(void **state)
-{
-    (void)state;
-    schema_init();
-    return 0;
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -240,5 +233,5 @@ int main(void)
         cmocka_unit_test(an_old_list_is_patched_at_the_first_element_of_a_key),
         cmocka_unit_test(random_lists_are_merged_as_the_slow_way_does),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

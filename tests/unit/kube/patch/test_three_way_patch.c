@@ -70,6 +70,5 @@ int main(void)
         cmocka_unit_test(lists_and_unions_change_as_under_kubectl),
         cmocka_unit_test(only_what_was_applied_is_removed),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

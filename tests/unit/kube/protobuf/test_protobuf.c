@@ -342,13 +342,6 @@ static void truncated_and_flipped_bodies_are_read_safely(void **state)
     }
 }
 
-static int setup(void **state)
-{
-    (void)state;
-    schema_init();
-    return 0;
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -364,5 +357,5 @@ int main(void)
         cmocka_unit_test(damaged_messages_are_errors),
         cmocka_unit_test(truncated_and_flipped_bodies_are_read_safely),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -113,7 +113,6 @@ static void a_pod_starts_only_if_a_kubelet_would_start_it(void **state)
 
 int main(void)
 {
-    schema_init();
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_use_of_a_secret_or_config_map_is_found),
         cmocka_unit_test(a_pod_starts_only_if_a_kubelet_would_start_it),

@@ -165,13 +165,6 @@ static void the_required_value_of_a_field_is_found(void **state)
     field_selector_free(s);
 }
 
-static int setup(void **state)
-{
-    (void)state;
-    schema_init();
-    return 0;
-}
-
 static void the_number_of_requirements_is_limited(void **state)
 {
     (void)state;
@@ -197,5 +190,5 @@ int main(void)
         cmocka_unit_test(unknown_fields_are_refused),
         cmocka_unit_test(the_required_value_of_a_field_is_found),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

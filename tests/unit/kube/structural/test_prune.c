@@ -215,6 +215,5 @@ int main(void)
         cmocka_unit_test(all_that_a_schema_allows_is_kept),
         cmocka_unit_test(unknown_fields_are_kept_below_lists),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

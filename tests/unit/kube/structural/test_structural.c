@@ -504,7 +504,6 @@ static void formats_accept_the_rarer_forms(void **state)
 static void a_default_brings_no_unknown_metadata(void **state)
 {
     (void)state;
-    schema_init();
     assert_defaulted(OF_A("'type':'object','x-kubernetes-embedded-resource':true,'properties':{"
                           "'metadata':{'type':'object','default':{'name':'n','unknown':1}}}"),
                      "{'a':{}}", "{'a':{'metadata':{'name':'n'}}}");

@@ -34,10 +34,3 @@ static inline void assert_cells(struct given g, const char *want)
 }
 
 #define AGE "'90s'"
-
-static inline int schema_setup(void **state)
-{
-    (void)state;
-    schema_init();
-    return 0;
-}

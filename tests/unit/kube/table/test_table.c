@@ -253,5 +253,5 @@ int main(void)
         cmocka_unit_test(architecture_default_class_and_hidden_failure),
         cmocka_unit_test(an_unavailable_api_service_shows_the_reason),
     };
-    return cmocka_run_group_tests(tests, schema_setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -159,5 +159,5 @@ int main(void)
         cmocka_unit_test(a_deleted_pod_is_terminating),
         cmocka_unit_test(a_bound_pod_shows_node_address_and_gates),
     };
-    return cmocka_run_group_tests(tests, schema_setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

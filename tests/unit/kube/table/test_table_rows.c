@@ -116,6 +116,5 @@ int main(void)
         cmocka_unit_test(impossible_ages_are_invalid),
         cmocka_unit_test(a_finished_pod_has_a_condition),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

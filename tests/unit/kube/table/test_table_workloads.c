@@ -118,5 +118,5 @@ int main(void)
         cmocka_unit_test(autoscalers_show_target_and_metrics),
         cmocka_unit_test(revisions_name_their_owner),
     };
-    return cmocka_run_group_tests(tests, schema_setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

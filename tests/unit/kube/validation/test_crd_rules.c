@@ -16,7 +16,6 @@ static struct buf defaulted(const struct kind *k, const char *in)
 
 static void assert_causes(const char *in, const char *old, const char *want)
 {
-    schema_init();
     struct buf now buf_auto = defaulted(kind_crd, in), before buf_auto = BUF_INIT;
     struct buf text buf_auto = BUF_INIT;
     struct causes causes = {0};

@@ -336,5 +336,5 @@ int main(void)
         cmocka_unit_test(an_ephemeral_container_that_was_stored_without_resources_is_unchanged),
         cmocka_unit_test(a_resize_changes_only_cpu_and_memory),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

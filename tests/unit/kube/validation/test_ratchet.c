@@ -114,5 +114,5 @@ int main(void)
         cmocka_unit_test(a_forbidden_request_is_no_stored_mistake),
         cmocka_unit_test(pods_of_stored_templates_skip_newer_rules),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -135,5 +135,5 @@ int main(void)
         cmocka_unit_test(the_page_has_every_refusal),
         cmocka_unit_test(the_page_has_every_field),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

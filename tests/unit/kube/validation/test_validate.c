@@ -248,5 +248,5 @@ int main(void)
         cmocka_unit_test(one_rule_of_each_other_kind),
         cmocka_unit_test(the_number_of_causes_is_bounded),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

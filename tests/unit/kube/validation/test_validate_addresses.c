@@ -39,5 +39,5 @@ int main(void)
         cmocka_unit_test(ambiguous_addresses_are_refused),
         cmocka_unit_test(a_bound_pod_is_not_nominated),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

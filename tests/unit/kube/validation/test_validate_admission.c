@@ -144,5 +144,5 @@ int main(void)
         cmocka_unit_test(mutations_have_the_form_of_their_type),
         cmocka_unit_test(bindings_say_what_follows),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -278,5 +278,5 @@ int main(void)
         cmocka_unit_test(storage_is_checked_in_every_part),
         cmocka_unit_test(other_kinds_are_checked_in_every_part),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -264,5 +264,5 @@ int main(void)
         cmocka_unit_test(replica_counts_are_consistent),
         cmocka_unit_test(registered_storage_drivers_are_immutable),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -125,5 +125,5 @@ int main(void)
         cmocka_unit_test(a_request_policy_agrees_with_its_capacity),
         cmocka_unit_test(a_slice_says_which_nodes_reach_its_devices),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

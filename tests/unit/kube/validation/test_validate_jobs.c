@@ -225,5 +225,5 @@ int main(void)
         cmocka_unit_test(changes_after_creation),
         cmocka_unit_test(the_status_of_another_controller),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -173,5 +173,5 @@ int main(void)
         cmocka_unit_test(volumes_have_one_source_and_claims_are_immutable),
         cmocka_unit_test(role_bindings_name_roles_and_subjects),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -143,6 +143,5 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_work_grows_linearly_with_a_list),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -141,5 +141,5 @@ int main(void)
         cmocka_unit_test(addresses_belong_to_one_object),
         cmocka_unit_test(ranges_of_services_only_grow_by_a_family),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -105,5 +105,5 @@ int main(void)
         cmocka_unit_test(new_pods),
         cmocka_unit_test(changes_of_gated_pods),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

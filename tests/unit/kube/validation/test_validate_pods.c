@@ -418,5 +418,5 @@ int main(void)
         cmocka_unit_test(pod_specific_annotations_are_checked),
         cmocka_unit_test(only_few_fields_of_a_pod_can_change),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -121,5 +121,5 @@ int main(void)
         cmocka_unit_test(free_capacity_is_about_one_class),
         cmocka_unit_test(classes_of_attributes_never_change),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -237,5 +237,5 @@ int main(void)
         cmocka_unit_test(metrics_of_autoscalers_are_checked),
         cmocka_unit_test(budgets_say_when_unhealthy_pods_may_go),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

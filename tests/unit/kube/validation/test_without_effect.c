@@ -145,13 +145,6 @@ static void fields_of_devices_that_are_honored_have_no_warning(void **state)
     assert_told(slices, "{'spec':{'devices':[{'name':'a'}]}}", "");
 }
 
-static int setup(void **state)
-{
-    (void)state;
-    schema_init();
-    return 0;
-}
-
 static void what_another_entry_hides_is_named(void **state)
 {
     (void)state;
@@ -179,5 +172,5 @@ int main(void)
         cmocka_unit_test(an_annotation_next_to_its_replacement_has_no_warning),
         cmocka_unit_test(fields_of_devices_that_are_honored_have_no_warning),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

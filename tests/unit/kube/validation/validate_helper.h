@@ -57,10 +57,3 @@ static inline void assert_cause(const char *kind, const char *in, const char *ol
 
 #define META "{'metadata':{'name':'x'}," /* needs a closing brace */
 #define GOOD "'containers':[{'name':'c','image':'i'}]"
-
-static inline int setup(void **state)
-{
-    (void)state;
-    schema_init();
-    return 0;
-}

@@ -121,7 +121,6 @@ static void others_have_their_turn_while_a_log_without_matches_is_read(void **st
 
 int main(void)
 {
-    schema_init();
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(others_have_their_turn_while_a_log_without_matches_is_read,
                                         scratch_setup, scratch_teardown),

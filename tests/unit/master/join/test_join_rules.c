@@ -278,7 +278,6 @@ static void a_machine_stays_with_its_cluster(void **state)
 
 int main(void)
 {
-    schema_init();
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_token_is_good_as_it_was_made),
         cmocka_unit_test(a_master_s_token_belongs_to_the_first_key),

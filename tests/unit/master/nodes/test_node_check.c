@@ -25,7 +25,6 @@ static void the_address_of_a_pod_is_also_the_first_of_its_addresses(void **state
 
 int main(void)
 {
-    schema_init();
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_address_of_a_pod_is_also_the_first_of_its_addresses),
     };

@@ -39,7 +39,6 @@ static int setup(void **state)
     fclose(f);
     unlink(ca_file), unlink(ca_key), rmdir(dir);
     key = EVP_EC_gen("P-256");
-    schema_init();
     world = world_new("5f0e2c0a-0000-4000-8000-000000000001");
     return rc;
 }

@@ -257,7 +257,6 @@ static void a_bound_token_is_invalid_after_its_pod_is_gone(void **state)
 int main(void)
 {
     if (sodium_init() < 0) return 1;
-    schema_init();
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_bound_token_is_invalid_after_its_pod_is_gone),
         cmocka_unit_test(a_token_names_its_account_and_secret),

@@ -386,7 +386,6 @@ static void many_watches_that_are_behind_take_turns(void **state)
 
 int main(void)
 {
-    schema_init();
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_state_lives_as_long_as_it_has_readers, setup, teardown),
         cmocka_unit_test_setup_teardown(the_parts_of_one_moment_leave_room_for_others, setup,

@@ -41,7 +41,6 @@ static void a_base_must_be_in_the_state_or_still_to_be_folded(void **state)
 
 int main(void)
 {
-    schema_init();
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_base_must_be_in_the_state_or_still_to_be_folded),
     };

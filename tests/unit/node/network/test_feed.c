@@ -141,7 +141,6 @@ static int setup(void **state)
 {
     struct fixture *s = mem_new(struct fixture);
     *state = s;
-    schema_init();
     uv_loop_init(&s->loop);
     for (int i = 0; i < 2; i++) {
         struct http_server_options o = {.loop = &s->loop,

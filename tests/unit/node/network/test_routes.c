@@ -16,7 +16,6 @@ static const struct own_network own = {&self, links, 2, &cluster, 1};
 static int open_all(void **state)
 {
     (void)state;
-    schema_init();
     self = (struct network_self){.node = istr_of("n1")};
     ip_parse(STR("192.0.2.1"), &self.ips[0]);
     ip_range_parse(STR("10.244.1.0/24"), &self.ranges[0]);

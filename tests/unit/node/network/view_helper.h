@@ -30,7 +30,6 @@ static inline void view_put_created(struct view *v, const char *resource, const 
     struct buf buf_auto whole = BUF_INIT, record = BUF_INIT;
     struct object_parts parts;
     struct error err = {0};
-    schema_init();
     const struct kind *kind = kind_by_key(str_of(resource));
     struct ident *id = ident_new(kind, *ns ? istr_of(ns) : NULL, str_of(name));
     struct object *o = NULL;

@@ -125,6 +125,5 @@ int main(void)
         cmocka_unit_test(a_long_text_is_cut_between_characters),
         cmocka_unit_test(audit_words_are_parsed_and_spelled_out),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, notation_free);
 }

@@ -189,13 +189,6 @@ static void any_flipped_bit_is_read_safely(void **state)
     doc_unref(a);
 }
 
-static int setup(void **state)
-{
-    (void)state;
-    schema_init();
-    return 0;
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -207,5 +200,5 @@ int main(void)
         cmocka_unit_test(damaged_callers_are_refused),
         cmocka_unit_test(any_flipped_bit_is_read_safely),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -371,6 +371,5 @@ int main(void)
         cmocka_unit_test(too_many_families_are_all_forgotten),
         cmocka_unit_test(a_removed_object_is_forgotten),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, notation_free);
 }

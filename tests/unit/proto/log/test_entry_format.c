@@ -321,6 +321,5 @@ int main(void)
         cmocka_unit_test(a_caller_never_refers_to_its_own_entry),
         cmocka_unit_test(a_placed_pod_has_a_binding_by_whoever_placed_it),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, notation_free);
 }

@@ -273,6 +273,5 @@ int main(void)
         cmocka_unit_test(the_parts_of_an_erased_entry_are_checked),
         cmocka_unit_test(a_splice_keeps_the_encoding_of_the_entry),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, notation_free);
 }

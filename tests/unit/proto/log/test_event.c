@@ -304,13 +304,6 @@ static void truncated_and_flipped_entries_are_read_safely(void **state)
     }
 }
 
-static int setup(void **state)
-{
-    (void)state;
-    schema_init();
-    return 0;
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -323,5 +316,5 @@ int main(void)
         cmocka_unit_test(errors_tell_newer_entries_from_damaged_ones),
         cmocka_unit_test(truncated_and_flipped_entries_are_read_safely),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -142,6 +142,5 @@ int main(void)
         cmocka_unit_test(deleted_and_old_objects_are_forgotten),
         cmocka_unit_test(a_record_without_its_base_is_damaged),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -239,6 +239,5 @@ int main(void)
         cmocka_unit_test(the_keys_of_forgotten_parts_are_removed_at_the_limit),
         cmocka_unit_test(each_damaged_field_of_a_packed_change_is_refused),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, notation_free);
 }

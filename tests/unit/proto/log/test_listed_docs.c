@@ -280,6 +280,5 @@ int main(void)
         cmocka_unit_test(statuses_beyond_the_limit_of_the_reader_stay_whole),
         cmocka_unit_test(a_form_and_values_that_do_not_match_are_refused),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, notation_free);
 }

@@ -32,7 +32,6 @@ static void report_add(struct reports *r, const char *image, unsigned address, u
 static void reports_write(const struct reports *r, uint64_t format, struct buf *out)
 {
     struct entry_writer w;
-    schema_init();
     entry_begin(&w);
     w.format = format;
     entry_txn(&w, &(struct txn){.user = STR("system:node:n1")});

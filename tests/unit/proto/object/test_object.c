@@ -272,13 +272,6 @@ static void uids_are_read_strictly(void **state)
         assert_false(uid_parse(str_of(bad[i]), &u));
 }
 
-static int setup(void **state)
-{
-    (void)state;
-    schema_init();
-    return 0;
-}
-
 static int teardown(void **state)
 {
     (void)state;
@@ -299,5 +292,5 @@ int main(void)
         cmocka_unit_test(a_version_is_decoded_as_it_was_encoded),
         cmocka_unit_test(uids_are_read_strictly),
     };
-    return cmocka_run_group_tests(tests, setup, teardown);
+    return cmocka_run_group_tests(tests, NULL, teardown);
 }

@@ -152,13 +152,6 @@ static void all_versions_belong_to_one_kind(void **state)
     }
 }
 
-static int setup(void **state)
-{
-    (void)state;
-    schema_init();
-    return 0;
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -171,5 +164,5 @@ int main(void)
         cmocka_unit_test(every_kind_knows_its_status_and_scale),
         cmocka_unit_test(all_versions_belong_to_one_kind),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

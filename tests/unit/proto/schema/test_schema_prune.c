@@ -156,13 +156,6 @@ static void a_truncated_document_is_an_error(void **state)
                          n < doc.len ? E_INVALID : 0);
 }
 
-static int setup(void **state)
-{
-    (void)state;
-    schema_init();
-    return 0;
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -176,5 +169,5 @@ int main(void)
         cmocka_unit_test(untyped_values_are_kept),
         cmocka_unit_test(a_truncated_document_is_an_error),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

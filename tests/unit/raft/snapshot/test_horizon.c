@@ -96,7 +96,6 @@ static bool is_erased_at(const struct master *m, uint64_t index)
 static void erasure_scene_open(struct erasure_scene *s)
 {
     struct cluster *c = &s->c;
-    schema_init();
     cluster_open(c, 3, 7);
     c->options.piece_bytes = 1;
     for (unsigned i = 0; i < 3; i++) start_without_keyframes(&c->masters[i]);

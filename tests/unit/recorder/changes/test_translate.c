@@ -234,7 +234,6 @@ static void a_scaling_does_not_take_over_a_rollout(void **state)
 
 int main(void)
 {
-    schema_init();
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_scaling_does_not_take_over_a_rollout, recording_open,
                                         recording_close),

@@ -108,7 +108,6 @@ static void only_the_last_renewal_is_recorded(void **state)
     (void)state;
     struct heartbeats h = {0};
     buf_auto struct buf out = BUF_INIT;
-    schema_init();
     assert_false(renew(&h, "a", 1));
     assert_true(renew(&h, "a", 2));
     assert_false(renew(&h, "b", 3));

@@ -119,7 +119,6 @@ static void a_dry_run_shows_a_uid(void **state)
 static void an_older_log_gives_the_same_job(void **state)
 {
     (void)state;
-    schema_init();
     struct doc *body = fixture_doc("{'metadata':{},'spec':{" TEMPLATE("") "}}");
     struct event e = {.type = EVENT_CREATED,
                       .kind = kind_job,

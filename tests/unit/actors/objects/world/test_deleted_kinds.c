@@ -99,7 +99,6 @@ static void both_folds_need_only_the_live_kinds(void **state)
 
 int main(void)
 {
-    schema_init();
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(both_folds_need_only_the_live_kinds),
     };

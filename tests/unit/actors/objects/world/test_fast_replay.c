@@ -213,7 +213,6 @@ static void damage_is_found_also_in_what_is_needless(void **state)
 
 int main(void)
 {
-    schema_init();
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(random_logs_lead_to_the_same_state),
         cmocka_unit_test(damage_is_found_also_in_what_is_needless),

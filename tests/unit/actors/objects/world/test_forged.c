@@ -115,6 +115,5 @@ int main(void)
         cmocka_unit_test(a_keyframe_with_an_object_from_a_later_revision_is_damaged),
         cmocka_unit_test(a_keyframe_with_too_long_a_name_is_damaged),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -31,7 +31,6 @@ static void yard_node(struct placer *p, const char *name, const char *labels, co
 
 static struct placer *yard_open(void)
 {
-    schema_init();
     struct placer *p = mem_new(struct placer);
     placer_init(p);
     return p;

@@ -27,7 +27,6 @@ static istr node_name(int node)
 
 static struct yard *yard_open(int nodes)
 {
-    schema_init();
     struct yard *y = mem_new(struct yard);
     placer_init(&y->placer);
     preemption_init(&y->preemption, &y->placer);

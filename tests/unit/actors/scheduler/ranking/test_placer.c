@@ -6,7 +6,6 @@
 
 static struct placer *field_open(unsigned nodes, unsigned zones)
 {
-    schema_init();
     struct placer *p = mem_new(struct placer);
     placer_init(p);
     for (unsigned i = 0; i < nodes; i++) {

@@ -28,7 +28,6 @@ static unsigned pick(struct test_cluster *c, unsigned n)
 
 static struct test_cluster *test_cluster_open(enum scoring_strategy strategy, uint64_t seed)
 {
-    schema_init();
     struct test_cluster *c = mem_new(struct test_cluster);
     c->seed = seed;
     placer_init(&c->placer);

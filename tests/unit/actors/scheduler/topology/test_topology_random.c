@@ -315,7 +315,6 @@ static unsigned run(enum scoring_strategy strategy, uint64_t seed, uint32_t few_
     print_message("%s allocated, seed %llu, up to %u wide domains, up to %u steps\n",
                   strategy == MOST_ALLOCATED ? "most" : "least", (unsigned long long)seed,
                   few_domains_max, steps_max);
-    schema_init();
     struct yard *y = mem_new(struct yard);
     y->seed = seed;
     y->w.matches = mem_zalloc(REF_MATCHES * sizeof *y->w.matches);

@@ -101,7 +101,6 @@ static void a_doubled_quote_does_not_end_a_quoted_field(void **state)
 
 int main(void)
 {
-    schema_init();
     const struct CMUnitTest tests[] = {
         TEST(a_line_has_a_user_nobody_or_an_error),
         TEST(a_token_is_identified_by_its_line),

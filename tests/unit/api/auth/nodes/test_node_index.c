@@ -2,7 +2,6 @@
 #include "api/auth/documents.h"
 #include "api/auth/nodes/node_permissions.h"
 #include "kube/gateway/gateway.h"
-#include "proto/schema/device_kinds.h"
 
 #define PROXY "{metadata: {labels: {node-restriction.kubernetes.io/ingress: 'true'}}}"
 
@@ -11,7 +10,6 @@ static struct node_index *nodes;
 static int setup(void **state)
 {
     (void)state;
-    schema_init();
     nodes = node_index_new();
     return 0;
 }

@@ -135,7 +135,6 @@ static void claims_at_the_edge_of_the_rules_are_told_apart(void **state)
 
 int main(void)
 {
-    schema_init();
     const struct CMUnitTest tests[] = {
         TEST(a_file_with_one_mistake_is_refused),
         TEST(files_at_the_edge_of_the_rules_are_accepted),

@@ -463,7 +463,6 @@ static void many_bindings_of_one_user_are_dropped_quickly(void **state)
 
 int main(void)
 {
-    schema_init();
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_table_decides_as_a_look_at_every_rule),
         cmocka_unit_test(a_role_that_is_bound_many_times_is_read_once),

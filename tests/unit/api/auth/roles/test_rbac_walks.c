@@ -11,7 +11,6 @@ static struct rbac *table;
 static int setup(void **state)
 {
     (void)state;
-    schema_init();
     table = rbac_new();
     return 0;
 }

@@ -401,7 +401,6 @@ static void a_backup_that_an_older_version_only_read_is_unverified(void **state)
 
 int main(void)
 {
-    schema_init();
     const struct CMUnitTest tests[] = {
         story(every_revision_and_time_can_be_fetched),
         story(the_log_that_reaches_furthest_is_used),

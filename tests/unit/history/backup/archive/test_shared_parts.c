@@ -219,7 +219,6 @@ static void any_missing_file_is_noticed(void **state)
 
 int main(void)
 {
-    schema_init();
     const struct CMUnitTest tests[] = {
         story(a_part_lives_as_long_as_a_backup_needs_it),
         story(the_next_backup_repairs_a_part_for_all_backups),

@@ -245,7 +245,6 @@ static void a_backup_that_a_rollback_may_need_is_not_compressed(void **state)
 
 int main(void)
 {
-    schema_init();
     const struct CMUnitTest tests[] = {
         story(a_backup_has_the_state_and_the_past),
         story(a_backup_that_was_cut_short_does_not_exist),

@@ -339,7 +339,6 @@ static void a_backup_is_restored_unless_it_was_changed(void **state)
 
 int main(void)
 {
-    schema_init();
     const struct CMUnitTest tests[] = {
         story(revisions_of_the_lost_cluster_are_never_given_out_again),
         story(a_newer_backup_continues_above_the_restore_of_an_older_one),

@@ -115,7 +115,6 @@ static void a_record_holds_only_utf8_of_a_limited_length(void **state)
     buf_auto struct buf command = BUF_INIT;
     struct access_record read;
     (void)state;
-    schema_init();
     buf_puts(&command, "x");
     for (int i = 0; i < 1000; i++) buf_puts(&command, "\xc3\xa4");
     struct doc *body = access_record_write(

@@ -289,6 +289,5 @@ int main(void)
         cmocka_unit_test(a_password_never_stays_however_it_is_written),
         cmocka_unit_test(known_people_and_addresses_never_stay),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

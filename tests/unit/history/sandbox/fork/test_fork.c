@@ -242,6 +242,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(no_server_of_the_original_is_called, scratch_setup,
                                         scratch_teardown),
     };
-    schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -205,13 +205,6 @@ static void both_forms_give_the_same(void **state)
     }
 }
 
-static int setup(void **state)
-{
-    (void)state;
-    schema_init();
-    return 0;
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -221,5 +214,5 @@ int main(void)
         cmocka_unit_test(results_are_adopted),
         cmocka_unit_test(both_forms_give_the_same),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -64,17 +64,10 @@ static void wrong_fields_are_found_before_they_are_used(void **state)
         assert_warnings(cases[i].spec, cases[i].want);
 }
 
-static int setup(void **state)
-{
-    (void)state;
-    schema_init();
-    return 0;
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(wrong_fields_are_found_before_they_are_used),
     };
-    return cmocka_run_group_tests(tests, setup, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -68,7 +68,6 @@ static void a_rule_matches(void **state)
 static void a_rule_for_one_version_is_for_all(void **state)
 {
     (void)state;
-    schema_init();
     const struct kind *kind = kind_by_key(STR("horizontalpodautoscalers.autoscaling"));
     const struct kind_version *versions[8], *used = NULL, *wanted = NULL;
     buf_auto struct buf rules = BUF_INIT;
