@@ -8,6 +8,7 @@ left out of the tables.
 """
 import json
 import os
+import re
 import struct
 import sys
 
@@ -35,6 +36,10 @@ NAME_CHECKS = {
     "cidr", "kind", "api_version", "dns_prefix", "file_path", "device_pool", "device_attribute",
     "extended_resource", "interface_address", "search_domain", "declared_feature",
 }
+# The values of the columns that kind_facts.h explains, with the members of enum kind_trait that they stand for.
+MAKERS = {"users": [], "cluster": ["MADE_BY_CLUSTER"]}
+NEEDS = {"none": [], "plans": ["NEEDED_BY_PLANS"], "forks": ["NEEDED_BY_PLANS", "NEEDED_BY_FORKS"]}
+POD_TEMPLATE = "core.v1.PodTemplateSpec"
 JSON_ONLY = "version.Info"
 ALWAYS_REACHED = "apis.meta.v1."
 FIELDS_MAX = 64  # SCHEMA_FIELDS_MAX
@@ -71,6 +76,17 @@ def read_table(directory, name):
         if len(cells) > len(header):
             raise SchemaError(f"{where}: {len(cells)} cells, the header names {len(header)}")
         yield Row(where, zip(header, cells + [""] * (len(header) - len(cells))))
+
+
+def read_enum(directory, header, name, prefix):
+    """Returns the members of a C enum as a table spells them: in lower case and without their prefix."""
+    with open(os.path.join(directory, header), encoding="utf-8") as f:
+        body = re.search(rf"^enum {name} {{(.*?)^}};", f.read(), re.S | re.M).group(1)
+    return [member.lower() for member in re.findall(rf"^    {prefix}(\w+)", body, re.M)]
+
+
+def kind_key(resource, group):
+    return f"{resource}.{group}" if group else resource
 
 
 def msgpack(value):
@@ -125,6 +141,7 @@ class Schema:
         self.levels = self.read_lines(directory, "levels.tsv", self.check_level)
         self.read_descriptions(directory)
         self.read_kinds(directory)
+        self.read_facts(directory)
         self.check_versions()
         self.check_numbers()
         self.roles = list(read_table(directory, "default_roles.tsv"))
@@ -410,7 +427,7 @@ class Schema:
     def read_kinds(self, directory):
         self.kinds = {}
         for row in read_table(directory, "kinds.tsv"):
-            row["key"] = row["resource"] + ("." + row["group"] if row["group"] else "")
+            row["key"] = kind_key(row["resource"], row["group"])
             if row["key"] in self.kinds:
                 row.fail(f"duplicate kind {row['key']}")
             if row["scope"] not in ("namespaced", "cluster"):
@@ -450,6 +467,49 @@ class Schema:
                     row.fail(f"answer is stream or nothing, not {row['answer']!r}")
             if "status" in kind["keeps"] and "status" not in [r["name"] for r in kind["subresources"]]:
                 kind.fail("keeps status but has no status subresource")
+
+    def read_facts(self, directory):
+        """Checks the columns that kinds.tsv shares with well_known_kinds.tsv, and finds the row for each key."""
+        implied = {trait.lower() for traits in (*MAKERS.values(), *NEEDS.values()) for trait in traits}
+        traits = [t for t in read_enum(directory, "kind_facts.h", "kind_trait", "KIND_") if t not in implied]
+        choices = {"made_by": MAKERS, "needed_by": NEEDS,
+                   "order": read_enum(directory, "kind_facts.h", "kind_order", "ORDER_")}
+        self.facts = {}
+        for row in self.kinds.values():
+            row["pod_template"] = self.pod_template(row["list"][0][2])
+            # Only objects that can be watched are stored.
+            self.check_facts(row, choices if row["bits"] & 1 << VERBS.index("watch") else {}, traits)
+            if ("workload" in row["traits"]) != row["pod_template"].startswith("spec."):
+                row.fail("a kind has the trait workload if and only if its spec has a pod template")
+            self.facts.update({kind_key(row["resource"], group): row for group, _, _ in row["list"]})
+        for row in read_table(directory, "well_known_kinds.tsv"):
+            key = kind_key(row["resource"], row["group"])
+            if key in self.facts:
+                row.fail(f"duplicate kind {key}")
+            self.check_facts(row, choices, traits)
+            self.facts[key] = row
+
+    @staticmethod
+    def check_facts(row, choices, traits):
+        for column in ("made_by", "needed_by", "order"):
+            if row[column] not in choices.get(column, [""]):
+                row.fail(f"{column} must be one of {', '.join(choices[column])}, not {row[column]!r}" if choices else
+                         f"{column} must be empty, because the objects are not stored")
+        row["traits"] = list(filter(None, row["traits"].split(",")))
+        for trait in row["traits"]:
+            if trait not in traits:
+                row.fail(f"traits may list {', '.join(traits)}, not {trait!r}")
+
+    def pod_template(self, type_name, outer=()):
+        """Returns the path of the pod template in a type, or "". `outer` has the types around it."""
+        for name, field in self.types[type_name].items():
+            if field["shape"] != "OBJECT" or field["target"] in outer:
+                continue
+            if field["target"] == POD_TEMPLATE:
+                return name
+            if below := self.pod_template(field["target"], (*outer, type_name)):
+                return f"{name}.{below}"
+        return ""
 
     def version(self, row, text):
         """Group, version and type of "v1", or of "events.k8s.io/v1" for another group than the kind's."""
@@ -646,6 +706,18 @@ class Writer:
             highest.update(dict.fromkeys(self.schema.types_above(types), level))
         self.array("const uint8_t schema_type_levels", list(highest.values()))
 
+    def facts(self):
+        self.fact_keys, entries = sorted(self.schema.facts, key=str.encode), []
+        for key in self.fact_keys:
+            row = self.schema.facts[key]
+            traits = MAKERS.get(row["made_by"], []) + NEEDS.get(row["needed_by"], []) + row["traits"]
+            entries.append(f"{{.key = {c_text(key)}, .group = {c_text(key.partition('.')[2])}, "
+                           f".kind = {c_text(row['kind'])}, .pod_template = {self.text(row['pod_template'])}, "
+                           f".traits = {' | '.join('KIND_' + t.upper() for t in traits) or 0}, "
+                           f".order = ORDER_{(row['order'] or 'other').upper()}}}")
+        self.array("const struct kind_facts schema_facts", entries)
+        self.put(f"const unsigned schema_fact_count = {len(entries)};")
+
     def kinds(self):
         kinds, entries = self.schema.kinds, []
         self.keys = sorted(kinds, key=str.encode)
@@ -685,6 +757,7 @@ class Writer:
                 f".put_versioned = {c_bool('versioned' in kind['put'])}, "
                 f".delete_returns_object = {c_bool(kind['delete'])}, "
                 f".name_check = name_check_{kind['name']}, .verbs = {kind['bits']}, "
+                f".facts = &schema_facts[{self.fact_keys.index(kind['key'])}], "
                 f"{table('subresource', 'subresources')}, {table('version', 'list')}, {table('column', 'columns')}}}")
 
     def roles(self):
@@ -748,11 +821,13 @@ class Writer:
 
     def write(self):
         self.put("/* Made by tools/schemagen.py from src/proto/schema; do not edit. */")
-        self.put('#include "proto/scalar/names.h"\n#include "proto/schema/schema_levels.h"')
+        self.put('#include "proto/scalar/names.h"\n#include "proto/schema/kind_facts.h"')
+        self.put('#include "proto/schema/schema_levels.h"')
         self.put('#include "proto/schema/schema_tables.h"\n#include "proto/schema/warned_keys.h"\n')
         self.functions()
         self.types()
         self.levels()
+        self.facts()
         self.kinds()
         self.lookups()
         self.roles()
