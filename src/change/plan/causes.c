@@ -15,7 +15,7 @@
 /* The resources that can cause each symptom in another object, and the fields that can, most likely first. */
 static const struct {
     const char *resources, *fields;
-} suspects[SYMPTOM_NONE] = {
+} suspects[SYMPTOM_REASON_COUNT] = {
     [SYMPTOM_CONFIG] = {.resources = "clustertrustbundles",
                         .fields =
                             "Ref.|secret|configMap|data|runAs|subPath|Probe|ports|TrustBundle"},

@@ -26,15 +26,11 @@ static const struct {
     {.topic = "limits", .text = "Also"},
 };
 
-/* Within a phase, these reasons come first. */
-static const enum symptom_reason worst[] = {SYMPTOM_DATA, SYMPTOM_DELETED, SYMPTOM_ENDPOINTS,
-                                            SYMPTOM_ROUTE, SYMPTOM_NETWORK};
-
 struct finding {
     struct object_key subject;
     bool is_warning;
     enum plan_phase phase;
-    size_t rank;
+    int gravity;
     const char *text;
     struct mp details;
 };
@@ -106,7 +102,7 @@ void report_add(struct planner *p, struct consequence *c)
         plan_text(p->memory, "%s %s%s%s", plan_title(p, c->subject), c->text,
                   c->named.kind ? " " : "", c->named.kind ? plan_title(p, c->named) : "");
     /* The pods of a workload go on failing in the later phases, but are reported once. */
-    bool is_of_pods = !c->cause && c->reason <= SYMPTOM_REFUSED;
+    bool is_of_pods = !c->cause && reason_has(c->reason, TRAIT_PODS);
     struct object_key key = is_of_pods ? c->subject : (struct object_key){.name = str_of(text)};
     const struct finding *known = plan_map_get(&p->findings, key);
     if (known && (c->is_warning || !known->is_warning)) return;
@@ -120,17 +116,17 @@ void report_add(struct planner *p, struct consequence *c)
         {c->subject.kind, c->subject.ns, str_of(arena_text(p->memory, c->subject.name))},
         c->is_warning,
         p->phase,
+        reason_rows[c->reason].gravity,
         .text = text};
-    while (f->rank < COUNT_OF(worst) && worst[f->rank] != c->reason) f->rank++;
     if (c->named.kind) record_list_add(&affected, FIELD_VALUE(NULL, report_object(p, c->named)));
     for (unsigned i = 0; i < c->affected_count; i++)
         record_list_add(&affected, FIELD_VALUE(NULL, report_object(p, c->affected[i])));
     f->details = plan_keep(
-        p,
-        RECORD(FIELD_TEXT("reason", symptom_word(c->reason)), FIELD_TEXT("when", phases[p->phase]),
-               FIELD_VALUE("object", report_object(p, c->subject)), FIELD_TEXT("text", text),
-               OMIT_EMPTY(FIELD_TEXT("message", c->message)), FIELD_LIST("affected", &affected),
-               OMIT_EMPTY(FIELD_VALUE("cause", report_cause(p, c)))));
+        p, RECORD(FIELD_TEXT("reason", reason_rows[c->reason].word),
+                  FIELD_TEXT("when", phases[p->phase]),
+                  FIELD_VALUE("object", report_object(p, c->subject)), FIELD_TEXT("text", text),
+                  OMIT_EMPTY(FIELD_TEXT("message", c->message)), FIELD_LIST("affected", &affected),
+                  OMIT_EMPTY(FIELD_VALUE("cause", report_cause(p, c)))));
     plan_map_put(p, &p->findings, key, f);
     if (!f->is_warning) plan_map_put(p, &p->harmed, f->subject, f);
 }
@@ -150,7 +146,7 @@ static int report_worst_first(const void *left, const void *right)
     const struct finding *a = *(struct finding *const *)left, *b = *(struct finding *const *)right;
     if (a->is_warning != b->is_warning) return a->is_warning - b->is_warning;
     if (a->phase != b->phase) return (int)a->phase - (int)b->phase;
-    return a->rank != b->rank ? (int)a->rank - (int)b->rank : strcmp(a->text, b->text);
+    return a->gravity != b->gravity ? b->gravity - a->gravity : strcmp(a->text, b->text);
 }
 
 static int report_by_text(const void *left, const void *right)

@@ -105,7 +105,7 @@ static enum symptom_reason workloads_failure(struct window *texts, const struct 
                                              struct str *message)
 {
     *message = w->refusal;
-    if (w->refusal.n) return text_has(w->refusal, " quota: ") ? SYMPTOM_QUOTA : SYMPTOM_REFUSED;
+    if (w->refusal.n) return reason_of_rejection(w->refusal);
     return pod_failure_reason(texts, w->failing, message);
 }
 

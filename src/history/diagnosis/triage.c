@@ -65,8 +65,7 @@ static bool loses_service(struct window *w, const struct symptom *s)
 {
     if (symptom_is_of_pods(s)) return !kept_serving(w, s);
     if (s->reason == SYMPTOM_ENDPOINTS) return !s->ready && !s->planned;
-    return s->reason == SYMPTOM_NETWORK || s->reason == SYMPTOM_ROUTE ||
-           s->reason == SYMPTOM_CERTIFICATE;
+    return reason_has(s->reason, TRAIT_CUTS_OFF);
 }
 
 /* Returns how long the pod had been ready before the symptom's last observation, which *last is set to. */
@@ -88,8 +87,7 @@ static int64_t last_run_ms(struct window *w, const struct symptom *s, const stru
  * that failed. */
 static bool may_crash_again(struct window *w, const struct symptom *s)
 {
-    if (!s->pod || (s->reason != SYMPTOM_CRASH && s->reason != SYMPTOM_MEMORY && !s->killed))
-        return false;
+    if (!s->pod || (!reason_has(s->reason, TRAIT_EXITED) && !s->killed)) return false;
     int64_t run_ms = last_run_ms(w, s, &s);
     const struct object *pod = unless_deleted(timeline_at(w, s->source, w->end.revision));
     if (!pod || pod->id->created_revision > s->from.revision ||

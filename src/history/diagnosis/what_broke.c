@@ -137,7 +137,7 @@ static bool is_news(const struct report *r, const struct symptom *s, struct str 
 {
     bool began =
         r->since.revision ? s->from.revision >= r->since.revision : s->from.ms >= r->since.ms;
-    bool lasts = s->reason == SYMPTOM_PAUSED || s->reason == SYMPTOM_SUSPENDED;
+    bool lasts = reason_has(s->reason, TRAIT_FORGOTTEN);
     bool is_here = !ns.n || str_eq(s->subject->ns, ns) ||
                    (s->subject->kind == kind_namespace && str_eq(s->subject->name, ns)) ||
                    (s->affected.count && str_eq(s->affected.items[0]->ns, ns));
@@ -154,7 +154,7 @@ static int by_rank(const void *left, const void *right)
     if (a->rank != b->rank) return b->rank - a->rank;
     if (a->incident_since != b->incident_since)
         return a->incident_since < b->incident_since ? 1 : -1;
-    if (x->reason != y->reason) return (int)x->reason - (int)y->reason;
+    if (x->reason != y->reason) return reason_compare(x->reason, y->reason);
     if (x->from.revision != y->from.revision) return x->from.revision < y->from.revision ? 1 : -1;
     return str_cmp(x->subject->name, y->subject->name);
 }
@@ -350,7 +350,7 @@ static void add_symptom(struct report *r, const struct entry *e, const char *lab
         RECORD(
             FIELD_TEXT("resource", s->subject->kind->key),
             OMIT_EMPTY(FIELD_TEXT("namespace", s->subject->ns)),
-            FIELD_TEXT("name", s->subject->name), FIELD_TEXT("reason", symptom_word(s->reason)),
+            FIELD_TEXT("name", s->subject->name), FIELD_TEXT("reason", reason_rows[s->reason].word),
             FIELD_TEXT("text", &text), OMIT_EMPTY(FIELD_TEXT("message", message)),
             FIELD_IF(has_output, FIELD_TEXT("messageWithoutOutput", s->without_output)),
             FIELD_BOOL("minor", t->severity == SEVERITY_MINOR),

@@ -55,21 +55,18 @@ void follow_service(struct analysis *a, struct timeline *service, uint64_t good,
 /* The failing pods or their server may have lost a connection, a permission or a certificate since `good`. */
 static void follow_access(struct analysis *a, struct timeline *workload, struct pod_run good)
 {
-    static const unsigned typical[] = {[SYMPTOM_NETWORK] =
-                                           FAILURE_DNS | FAILURE_UNREACHABLE | FAILURE_TIMEOUT,
-                                       [SYMPTOM_PERMISSIONS] = FAILURE_DENIED | FAILURE_LOGIN,
-                                       [SYMPTOM_CERTIFICATE] = FAILURE_CERTIFICATE};
     struct window *w = a->window;
     const struct symptom *s = a->symptom;
     bool is_own = workload == s->subject;
     analysis_each_symptom(other, a) {
-        if (other->reason < SYMPTOM_NETWORK || other->reason > SYMPTOM_CERTIFICATE ||
+        enum failure_class typical = reason_rows[other->reason].typical;
+        if (!typical ||
             (other->subject != workload && !timelines_have(&other->affected, workload)) ||
             (good.worked && other->from.ms < good.ready.ms) ||
             (is_own && other->subject->kind == kind_service) ||
             !symptom_overlaps(other, s->from, s->from))
             continue;
-        bool fits = a->verdict.failure & typical[other->reason];
+        bool fits = a->verdict.failure & typical;
         fact_set facts = fits                                     ? FACT_FITS
                          : a->log.n && !(is_own && !other->minor) ? FACT_UNEXPLAINED
                                                                   : 0;
@@ -96,8 +93,7 @@ static void follow_agent(struct analysis *a, struct timeline *agent, uint64_t si
         if (other->subject != agent || other->from.revision <= since ||
             !analysis_coincides(a, other, s->from))
             continue;
-        bool is_down = other->reason == SYMPTOM_DELETED || other->reason == SYMPTOM_ZERO ||
-                       other->reason == SYMPTOM_SUSPENDED;
+        bool is_down = reason_has(other->reason, TRAIT_STOPPED);
         for (const struct symptom *o = other; o && symptom_is_of_pods(other); o = o->others)
             is_down |= o->trigger ? timelines_have(&o->affected, pod_node(a->window, s->pod))
                                   : !o->pod || !o->pod->node || o->pod->node == s->pod->node;

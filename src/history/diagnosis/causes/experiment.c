@@ -351,7 +351,7 @@ bool experiment_run(struct analysis *a, uint64_t good)
     struct experiment e = {a, w,
                            .plan = {.subject = s->subject, .endpoints = s->ready ? s->wanted : 1}};
     e.plan.reason = s->reason;
-    e.plan.with_all_pods = s->reason == SYMPTOM_FULL || s->reason == SYMPTOM_PLACEMENT;
+    e.plan.with_all_pods = reason_has(s->reason, TRAIT_CONTESTED);
     if (s->subject->kind == kind_cronjob)
         e.plan.subject = s->pod ? timeline_owner(w, s->source) : s->source;
     if (e.plan.with_all_pods || text_has(s->message, "Policy")) window_load(w, ALL_NAMESPACES);

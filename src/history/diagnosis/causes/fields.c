@@ -16,14 +16,13 @@ enum {
 };
 
 /* A field with one of these phrases `fits` some classes of failure in its own pods or in their clients, and `may` cause
- * others. `blocks` has a bit for each symptom by which it can keep containers from starting. */
+ * others. */
 struct field_row {
     const char *phrases;
-    unsigned fits, fits_clients, may, blocks;
+    unsigned fits, fits_clients, may;
     fact_set use;
     bool is_marker;
 };
-#define BLOCKS(reason) (1U << SYMPTOM_##reason)
 
 /* All rows apply that match the name of a variable, or the words that changed in a file. */
 static const struct field_row setting_rows[] = {
@@ -59,27 +58,23 @@ static const struct field_row setting_rows[] = {
 /* The first row applies that matches the path of a pod's field. */
 static const struct field_row pod_rows[] = {
     {.phrases = "termination|pre stop|spec hostname|scheduler name"},
-    {.phrases = "image pull", .blocks = BLOCKS(IMAGE)},
+    {.phrases = "image pull"},
     {.phrases = "node selector|affinity|tolerations|topology "
-                "spread|priority|preemption|scheduling|node name",
-     .blocks = BLOCKS(PLACEMENT)},
-    {.phrases = "resources|resource claims", .blocks = BLOCKS(FULL) | BLOCKS(CONFIG)},
+                "spread|priority|preemption|scheduling|node name"},
+    {.phrases = "resources|resource claims"},
     {.phrases = "ports|probe"},
-    {.phrases = "env", .may = FAILURES_ALL, .blocks = BLOCKS(CONFIG)},
+    {.phrases = "env", .may = FAILURES_ALL},
     {.phrases = "volumes|volume mounts",
      .fits = FAILURE_FILE | FAILURE_DISK | FAILURE_IMAGE,
      .may = FAILURES_LOCAL | FAILURE_CERTIFICATE | FAILURE_LOGIN,
-     .blocks = BLOCKS(CONFIG) | BLOCKS(CLAIM),
      .use = FACT_USED},
     {.phrases = "image",
      .fits = FAILURE_IMAGE | FAILURE_BUG,
      .may = FAILURES_LOCAL,
-     .blocks = BLOCKS(IMAGE) | BLOCKS(CONFIG),
      .use = FACT_USED},
     {.phrases = "security context",
      .fits = FAILURE_FILE,
      .may = FAILURES_LOCAL | FAILURE_SERVER,
-     .blocks = BLOCKS(CONFIG),
      .use = FACT_USED},
     {.phrases = "dns|host network|host aliases",
      .fits = FAILURES_OF_NETWORK | FAILURE_PORT,
@@ -88,16 +83,12 @@ static const struct field_row pod_rows[] = {
     {.phrases = "service account",
      .fits = FAILURE_LOGIN | FAILURE_DENIED | FAILURE_FILE,
      .may = FAILURE_SERVER,
-     .blocks = BLOCKS(IMAGE),
      .use = FACT_USED},
     {.phrases = "command|args",
      .fits = FAILURE_SETTING | FAILURES_OF_START,
      .may = FAILURES_ALL,
      .use = FACT_USED},
-    {.phrases = "",
-     .may = FAILURES_ALL,
-     .blocks = BLOCKS(IMAGE) | BLOCKS(CONFIG),
-     .use = FACT_USED}};
+    {.phrases = "", .may = FAILURES_ALL, .use = FACT_USED}};
 
 bool field_is_named(const struct changed_field *f, struct str text)
 {
@@ -285,6 +276,19 @@ static fact_set enforced_facts(const struct analysis *a, const struct changed_fi
                                                                          : FACT_RELATED;
 }
 
+/* Relates a field to pods whose containers have not started. `is_known` means that a row of pod_rows has it. */
+static fact_set start_facts(const struct symptom *s, const struct changed_field *f, struct str path,
+                            bool is_known)
+{
+    if (!is_known && reason_has(s->reason, TRAIT_UNSTARTED))
+        return field_is_named(f, s->message) ? FACT_NAMED : FACT_RELATED;
+    if (!path_has(f->path, reason_rows[s->reason].fields)) return 0;
+    if (field_is_named(f, s->message) || names_member(s->message, f->after)) return FACT_NAMED;
+    /* Many fields can keep a pod from getting its configuration, so the message must point to this one. */
+    bool fits = s->reason != SYMPTOM_CONFIG || text_alludes(s->message, path, STR("container"));
+    return fits ? FACT_FITS : 0;
+}
+
 fact_set pod_field_facts(const struct comparison *c, const struct changed_field *f)
 {
     const struct symptom *s = c->analysis->symptom;
@@ -298,15 +302,7 @@ fact_set pod_field_facts(const struct comparison *c, const struct changed_field 
         buf_append(&fields, part.p, part.n);
     struct str path = buf_str(&fields);
     while (*row->phrases && !text_has_phrase(path, row->phrases)) row++;
-    if (is_own && s->pod && !is_container_failure(s)) {
-        if (!(row->blocks >> s->reason & 1)) return 0;
-        if (field_is_named(f, s->message) || (*row->phrases && names_member(s->message, f->after)))
-            return FACT_NAMED;
-        if (!*row->phrases) return FACT_RELATED;
-        return s->reason != SYMPTOM_CONFIG || text_alludes(s->message, path, STR("container"))
-                   ? FACT_FITS
-                   : 0;
-    }
+    if (is_own && s->pod && !is_container_failure(s)) return start_facts(s, f, path, *row->phrases);
     if (text_has(path, ".resources|Probe"))
         return is_own ? enforced_facts(c->analysis, f, path) : 0;
     if (text_has(path, ".ports") && !is_own)

@@ -200,7 +200,7 @@ static const char *recovery_of(struct fork *f)
         if (pod_is_active(a->object) && is_owned_by(f->world, a->object, o))
             ++*(pod_is_ready(a->object) ? &ready : &others);
     /* A rejection has ended once all pods exist, even if they then find no node. */
-    bool was_rejected = f->plan->reason == SYMPTOM_QUOTA || f->plan->reason == SYMPTOM_REFUSED;
+    bool was_rejected = reason_has(f->plan->reason, TRAIT_REJECTED);
     if (was_rejected && !ready && others && others >= object_wanted_pods(o))
         return "can create its pods";
     bool rolled_out = t->kind != kind_deployment ||
@@ -216,7 +216,7 @@ static bool fails_similarly(struct fork *f)
 {
     const struct timeline *t = f->plan->subject;
     enum symptom_reason reason = f->plan->reason;
-    bool lacks_node = reason >= SYMPTOM_CLAIM && reason <= SYMPTOM_PLACEMENT;
+    bool lacks_node = reason_has(reason, TRAIT_UNPLACED);
     if (!kind_has_pods(t->kind) || (!lacks_node && reason != SYMPTOM_CONFIG)) return true;
     istr ns = istr_get(t->ns);
     const struct object *o = world_get(f->world, t->kind, ns, t->name);

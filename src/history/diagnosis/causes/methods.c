@@ -69,8 +69,7 @@ static void follow_controller(struct analysis *a, bool is_silent)
                     (timelines_have(&controllers, other->affected.items[0]) ||
                      (s->sign && str_eq(other->type, s->sign->txn.user)));
         bool is_down = is_silent && timelines_have(&controllers, other->subject) &&
-                       (symptom_is_of_pods(other) || other->reason == SYMPTOM_ZERO ||
-                        other->reason == SYMPTOM_DELETED);
+                       (symptom_is_of_pods(other) || reason_has(other->reason, TRAIT_STOPPED));
         if (!(lost || is_down) || !analysis_coincides(a, other, s->to)) continue;
         const char *why = lost ? "its controller's %s has lost permissions"
                                : "its controller, %s, is not running";

@@ -49,7 +49,7 @@ struct verdict {
 /* Returns whether the symptom is that a container started, but then failed or did not become ready. */
 static inline bool is_container_failure(const struct symptom *s)
 {
-    return s->reason >= SYMPTOM_MEMORY && s->reason <= SYMPTOM_PROBE;
+    return reason_has(s->reason, TRAIT_CONTAINER);
 }
 /* Returns the symptom's verdict, which is determined on the first call and lives as long as the window. */
 const struct verdict *verdict_of(struct symptoms *all, struct symptom *s);

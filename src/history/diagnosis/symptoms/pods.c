@@ -97,7 +97,8 @@ static struct failure pod_failure(struct window *w, const struct object *pod)
         worst.message = value_str(ready, "message");
     pod_each_status(it, pod) {
         struct failure f = container_failure(w, pod, it.value);
-        if (f.reason < worst.reason || (f.reason == worst.reason && !worst.container.n)) worst = f;
+        int order = reason_compare(f.reason, worst.reason);
+        if (order < 0 || (!order && !worst.container.n)) worst = f;
     }
     return worst;
 }
@@ -196,7 +197,7 @@ static void observation_end(struct symptoms *all, struct symptom *s, const struc
     add_reported_message(s);
     int64_t ms = symptom_ms(w, s);
     bool starting = !pod_last_run(w, s->source, s->pod, s->from).pod && !s->killed &&
-                    s->reason >= SYMPTOM_PROBE && s->reason <= SYMPTOM_PLACEMENT;
+                    reason_has(s->reason, TRAIT_TRANSIENT);
     bool waits = s->reason == SYMPTOM_PROBE || s->reason == SYMPTOM_CLAIM || !s->message.n;
     s->was_ready = pod_last_run(w, s->source, s->pod, s->from).worked;
     s->replaced = !unless_deleted(then);
@@ -284,7 +285,7 @@ void find_pod_failures(struct symptoms *all, struct timeline *t)
         bool stops_waiting = !s.message.n && !s.container.n && (now.message.n || now.container.n);
         if (s.reason == SYMPTOM_NONE || stops_waiting) {
             s = observation_new(w, c, now, started);
-        } else if (now.reason < s.reason || (!s.pod->node && now.message.n)) {
+        } else if (reason_compare(now.reason, s.reason) < 0 || (!s.pod->node && now.message.n)) {
             s.reason = now.reason;
             s.message = now.message;
             s.without_output = now.without_output;

@@ -12,7 +12,7 @@ struct episode {
 static int compare_problems(const struct symptom *a, const struct symptom *b)
 {
     if (a->subject != b->subject) return (uintptr_t)a->subject < (uintptr_t)b->subject ? -1 : 1;
-    if (a->reason != b->reason) return (int)a->reason - (int)b->reason;
+    if (a->reason != b->reason) return reason_compare(a->reason, b->reason);
     if (!a->ready != !b->ready) return a->ready ? 1 : -1;
     if (a->planned != b->planned) return a->planned - b->planned;
     int order = str_cmp(a->type, b->type);

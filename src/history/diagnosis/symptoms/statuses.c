@@ -45,7 +45,7 @@ static void describe_failure(struct window *w, struct symptom *s, const struct o
         s->reason = SYMPTOM_NODE;
         s->text = "was not ready";
     } else if (str_is(s->type, "ReplicaFailure")) {
-        s->reason = text_has(s->message, " quota: ") ? SYMPTOM_QUOTA : SYMPTOM_REFUSED;
+        s->reason = reason_of_rejection(s->message);
         s->text = "cannot create pods";
     }
 }

@@ -11,19 +11,6 @@ enum {
     FIND_RESERVE_MS = 2000
 };
 
-static const struct {
-    const char *word, *of_pods;
-} reasons[] = {
-#define X(name, text, pods) {.word = (text), .of_pods = (pods)},
-    SYMPTOM_REASONS(X)
-#undef X
-};
-
-const char *symptom_word(enum symptom_reason reason)
-{
-    return reasons[reason].word;
-}
-
 struct symptom *symptoms_add(struct symptoms *all, const struct symptom *observation)
 {
     struct symptom *s = arena_new_of(all->window->arena, struct symptom);
@@ -84,15 +71,16 @@ void symptom_put_text(struct window *w, const struct symptom *s, bool may_see_na
                       bool may_see_source, struct buf *out)
 {
     size_t pods = symptom_pods(s, NULL, 0);
+    const char *of_pods = reason_rows[s->reason].of_pods;
     buf_puts(out, timeline_title(w, s->subject));
-    if (!may_see_source && (s->reason == SYMPTOM_CONDITION || s->reason == SYMPTOM_WARNING))
+    if (!may_see_source && reason_has(s->reason, TRAIT_GENERIC))
         buf_puts(out, " reports a failure");
     else if (s->text)
         buf_printf(out, " %s", s->text);
     else if (s->subject->kind == kind_pod)
-        buf_printf(out, ": %s", reasons[s->reason].of_pods);
+        buf_printf(out, ": %s", of_pods);
     else
-        buf_printf(out, ": %zu pod%s %s", pods, pods == 1 ? "" : "s", reasons[s->reason].of_pods);
+        buf_printf(out, ": %zu pod%s %s", pods, pods == 1 ? "" : "s", of_pods);
     if (!s->text && s->doubtful) buf_puts(out, " yet");
     if (s->named)
         buf_printf(out, " %s",
@@ -155,7 +143,7 @@ static int compare_subjects(const struct symptom *a, const struct symptom *b)
     int order = str_cmp(a->subject->ns, b->subject->ns);
     if (!order) order = str_cmp(a->subject->name, b->subject->name);
     if (!order) order = strcmp(a->subject->kind->key, b->subject->kind->key);
-    if (!order) order = (int)a->reason - (int)b->reason;
+    if (!order) order = reason_compare(a->reason, b->reason);
     if (order || a->reason != SYMPTOM_NODE || !a->pod || !b->pod) return order;
     return str_cmp(istr_str(a->pod->node), istr_str(b->pod->node));
 }
@@ -197,7 +185,7 @@ static bool continues(const struct symptom *s, const struct symptom *last,
     if (s->reason == SYMPTOM_CONDITION && s->to.revision && s->source == next->source &&
         is_since_creation(s))
         return false;
-    bool crashes = s->reason == SYMPTOM_CRASH || s->reason == SYMPTOM_MEMORY || next->killed;
+    bool crashes = reason_has(s->reason, TRAIT_EXITED) || next->killed;
     bool recurs = s->reason == SYMPTOM_NODE || (crashes && last->source == next->source);
     int64_t pause_ms = last->replaced ? REPLACES_MS : BRIEF_MS;
     return !s->to.revision || next->from.ms - s->to.ms <= (recurs ? RECURS_MS : pause_ms);
@@ -241,12 +229,13 @@ static void join_observations(struct symptoms *all, size_t first)
  * workload that fails is a remedy, and no new symptom. */
 static bool is_covered_by(const struct symptom *s, const struct symptom *other)
 {
-    if (other->reason >= s->reason || other->reason == SYMPTOM_ROUTE) return false;
-    if (s->reason == SYMPTOM_CONDITION || s->reason == SYMPTOM_WARNING)
+    if (reason_compare(other->reason, s->reason) >= 0 || other->reason == SYMPTOM_ROUTE)
+        return false;
+    if (reason_has(s->reason, TRAIT_GENERIC))
         return symptom_overlaps(other, s->from, s->to) && (s->to.revision || !other->to.revision) &&
                (symptom_is_of_pods(other) || other->reason == SYMPTOM_CONDITION) &&
                !text_has(s->type, "Refused");
-    return s->reason >= SYMPTOM_SET_BACK && !other->minor &&
+    return reason_has(s->reason, TRAIT_REQUESTED) && !other->minor &&
            other->from.revision < s->from.revision &&
            (!other->to.revision || other->to.revision >= s->from.revision ||
             (other->times > 1 && s->from.ms - other->to.ms < MINUTE_MS));

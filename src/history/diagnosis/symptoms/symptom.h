@@ -2,51 +2,8 @@
  * pod that is not ready. Observations of the same object and reason that overlap in time are then joined. */
 #pragma once
 
+#include "history/diagnosis/symptoms/reasons.h"
 #include "history/diagnosis/symptoms/runs.h"
-
-/* Each reason has its word in responses and, if it applies to pods, a description of them. Symptoms are listed in this
- * order, and of several reasons for one pod, the first applies. */
-#define SYMPTOM_REASONS(X)                                                                         \
-    X(NODE, "node", "affected by a problem with the node")                                         \
-    X(IMAGE, "image", "without an image")                                                          \
-    X(CONFIG, "config", "without a ConfigMap, Secret, volume or device")                           \
-    X(MEMORY, "memory", "killed for lack of memory")                                               \
-    X(CRASH, "crash", "with a container that fails")                                               \
-    X(PROBE, "probe", "not ready")                                                                 \
-    X(CLAIM, "claim", "without a volume")                                                          \
-    X(FULL, "full", "without space on a node")                                                     \
-    X(PLACEMENT, "placement", "without a suitable node")                                           \
-    X(PREEMPTED, "preempted", "displaced by a higher priority")                                    \
-    X(QUOTA, "quota", NULL)                                                                        \
-    X(REFUSED, "refused", NULL)                                                                    \
-    X(NETWORK, "network", NULL)                                                                    \
-    X(PERMISSIONS, "rights", NULL)                                                                 \
-    X(CERTIFICATE, "certificate", NULL)                                                            \
-    X(FIGHT, "fight", NULL)                                                                        \
-    X(PILE_UP, "pile-up", NULL)                                                                    \
-    X(DELETION, "deletion", NULL)                                                                  \
-    X(CONDITION, "condition", NULL)                                                                \
-    X(IGNORED, "not-reconciled", NULL)                                                             \
-    X(ENDPOINTS, "endpoints", NULL)                                                                \
-    X(ROUTE, "port", NULL)                                                                         \
-    X(WARNING, "warning", NULL)                                                                    \
-    X(SET_BACK, "set-back", NULL)                                                                  \
-    X(ZERO, "scaled-to-zero", NULL)                                                                \
-    X(PAUSED, "paused", NULL)                                                                      \
-    X(SUSPENDED, "suspended", NULL)                                                                \
-    X(DELETED, "deleted", NULL)                                                                    \
-    X(UNSEEN, "unseen", NULL)                                                                      \
-    X(REFERENCE, "reference", NULL)                                                                \
-    X(EVICTION, "eviction", NULL)                                                                  \
-    X(DATA, "data", NULL)
-
-enum symptom_reason {
-#define X(name, word, pods) SYMPTOM_##name,
-    SYMPTOM_REASONS(X)
-#undef X
-        SYMPTOM_NONE
-};
-const char *symptom_word(enum symptom_reason reason);
 
 struct symptom {
     enum symptom_reason reason;
@@ -112,7 +69,7 @@ int64_t symptom_ms(const struct window *w, const struct symptom *s);
 /* Returns whether the symptom is that a workload lacks working pods. */
 static inline bool symptom_is_of_pods(const struct symptom *s)
 {
-    return s->reason <= SYMPTOM_REFUSED && kind_has_pods(s->subject->kind);
+    return reason_has(s->reason, TRAIT_PODS) && kind_has_pods(s->subject->kind);
 }
 /* Stores up to `max` observations, one for each pod, and returns the number of pods. Those that still fail come first,
  * and deleted ones last. While the symptom lasts, deleted pods count only if no other is left. */

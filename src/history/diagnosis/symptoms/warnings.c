@@ -85,7 +85,7 @@ static const struct warning *add_warning_run(struct symptoms *all, struct timeli
                          : "had a write that was rejected";
         s.minor = !repeats;
     } else if (str_is(s.type, "FailedCreate") && kind_is_workload(t->kind)) {
-        s.reason = text_has(s.message, " quota: ") ? SYMPTOM_QUOTA : SYMPTOM_REFUSED;
+        s.reason = reason_of_rejection(s.message);
         s.text = "cannot create pods";
     } else {
         s.text = window_printf(w, "has the warning %.*s", STR_ARGS(s.type));

@@ -1,6 +1,7 @@
 /* Reads the objects and workloads in a window. The searches for symptoms and for causes both use these functions. */
 #pragma once
 
+#include "history/diagnosis/window/paths.h"
 #include "history/diagnosis/window/recorded.h"
 #include "history/diagnosis/window/words.h"
 #include "kube/apply/difference.h"

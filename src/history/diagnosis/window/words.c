@@ -144,29 +144,6 @@ bool put_own_words(struct mp value, struct mp other_value, bool with_settings, s
     return found;
 }
 
-struct str key_of_path(struct str path)
-{
-    struct str variable = text_after(path, "env[name="), key = {0};
-    bool quoted = str_ends(path, "\"]");
-    if (variable.n) str_split(&variable, ']', &key);
-    if (key.n || (str_ends(path, "]") && !quoted)) return key;
-    const char *end = path.p + path.n - (quoted ? 2 : 0),
-               *start = memrchr(path.p, quoted ? '"' : '.', (size_t)(end - path.p));
-    return start ? (struct str){start + 1, (size_t)(end - start - 1)} : path;
-}
-
-bool paths_overlap(struct str paths, struct str path)
-{
-    for (struct str rest = paths, other; rest.n && str_split(&rest, '\n', &other);) {
-        size_t n = other.n < path.n ? other.n : path.n;
-        const struct str *longer = other.n > n ? &other : &path;
-        if (n && memcmp(other.p, path.p, n) == 0 &&
-            (longer->n == n || longer->p[n] == '.' || longer->p[n] == '['))
-            return true;
-    }
-    return false;
-}
-
 enum allusion text_alludes(struct str text, struct str names, struct str except)
 {
     enum { WORD_MIN = 4 };

@@ -29,10 +29,7 @@ void text_put_without_frames(struct str text, struct buf *out);
 /* Appends the words that `other` lacks, from the lines that only `value` has. With `with_settings`, the first word of
  * such a line in a file counts too. Returns whether there is such a line, apart from comments and empty lines. */
 bool put_own_words(struct mp value, struct mp other, bool with_settings, struct buf *out);
-/* Returns the name of the variable in a path, or else its last key. */
-struct str key_of_path(struct str path);
-/* Returns whether a list of paths, one per line, has this path, or one above or below it. */
-bool paths_overlap(struct str paths, struct str path);
+
 /* Returns whether the text has a distinctive word of these names that `except` lacks, as "pool exhausted" has of
  * DB_POOL_SIZE, and whether it has all their longer words. */
 enum allusion { ALLUDES_NOT, ALLUDES_PARTLY, ALLUDES_FULLY };
