@@ -125,8 +125,7 @@ static bool is_recurring(struct window *w, const struct symptom *s, enum severit
 /* An autoscaler reaches its maximum as it is meant to, and lacks metrics whenever pods start. */
 static bool is_routine_for_autoscaler(struct window *w, const struct symptom *s)
 {
-    return strcmp(s->subject->kind->resource, "horizontalpodautoscalers") == 0 && s->verdict &&
-           !has_changed_cause(s) &&
+    return s->subject->kind == kind_hpa && s->verdict && !has_changed_cause(s) &&
            (str_is(s->type, "ScalingLimited") || symptom_ms(w, s) < SETTLED_MS / 2);
 }
 

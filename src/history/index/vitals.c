@@ -69,6 +69,14 @@ static struct str text_at(struct mp value, const char *path)
     "Ready|Available|Succeeded|Healthy|Synced|Accepted|Programmed|Resolved|Established|Valid|"     \
     "Reconciled|AbleTo|ScalingActive|Admitted|" BUDGET_CONDITION
 
+#define BAD_REASONS "Fail|Error|Invalid|NotFound|Missing|Exceeded|Denied|Forbidden|TooMany"
+#define BAD_PHASES  "Fail|Error|Degraded|Lost|Unhealthy|NotReady"
+
+bool vitals_names_failure(struct str text)
+{
+    return has_any(text, BAD_REASONS "|" BAD_PHASES);
+}
+
 static bool condition_is_bad(struct mp condition)
 {
     struct str type = text_at(condition, "type"), reason = text_at(condition, "reason");

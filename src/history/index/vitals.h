@@ -59,8 +59,8 @@ bool vitals_pod_needs_devices(const struct doc *body);
 /* These kinds change often, and only mirror the state of other objects. */
 bool kind_only_mirrors(const struct kind *kind);
 
-#define BAD_REASONS "Fail|Error|Invalid|NotFound|Missing|Exceeded|Denied|Forbidden|TooMany"
-#define BAD_PHASES  "Fail|Error|Degraded|Lost|Unhealthy|NotReady"
+/* Returns whether the text has a reason or a phase that conventionally means a failure. */
+bool vitals_names_failure(struct str text);
 /* Returns a condition or phase that reports a failure, or MP_END. With a `type`, only that condition counts. */
 struct mp vitals_failure(struct mp status, struct str type);
 

@@ -181,16 +181,6 @@ static void compare_references(struct analysis *a, struct mp value, struct timel
     }
 }
 
-/* Returns whether the message has the name of the kind, in any case. A custom resource is known by its plural only. */
-static bool mentions_kind(const char *message, const struct kind *kind)
-{
-    if (!kind->custom) return strcasestr(message, kind->kind);
-    struct str plural = str_of(kind->resource);
-    size_t ending = str_ends(plural, "ies") ? 3 : str_ends(plural, "sses") ? 2 : 1;
-    mem_auto char *stem = mem_strndup(plural.p, plural.n - ending);
-    return strcasestr(message, stem);
-}
-
 void compare_subject(struct analysis *a, uint64_t good)
 {
     struct window *w = a->window;
@@ -199,7 +189,7 @@ void compare_subject(struct analysis *a, uint64_t good)
     const struct object *o = timeline_at(w, t, a->onset);
     struct timelines used = {0};
     buf_auto struct buf text = BUF_INIT;
-    mem_auto char *message = mem_printf("%.*s", STR_ARGS(s->message));
+
     a->verdict.checked[CHECK_OBJECT] = a->verdict.checked[CHECK_REFERENCES] = true;
     w->too_short |= good && good < w->first_revision;
     compare_versions(&(struct comparison){a, LINK(0, "it wrote the object itself"), .good = good},
@@ -211,7 +201,7 @@ void compare_subject(struct analysis *a, uint64_t good)
         window_each_named(other, w, word) {
             if (other->kind == kind_pod || other->kind == kind_namespace) continue;
             if (other->ns.n && !str_eq(other->ns, t->ns)) continue;
-            if (mentions_kind(message, other->kind) ||
+            if (text_mentions_kind(w, s->message, other->kind) ||
                 (!str_eq(word, t->name) && text_names(buf_str(&text), word)))
                 timelines_add(&used, other);
         }
@@ -223,7 +213,7 @@ void compare_subject(struct analysis *a, uint64_t good)
         if (!alters || u->event->revision > a->onset || kind == t->kind || kind_is_workload(kind))
             continue;
         /* The kinds of the core group, such as Secret and Service, occur in too many messages to identify an object. */
-        if (str_of(kind->group).n && mentions_kind(message, kind) &&
+        if (str_of(kind->group).n && text_mentions_kind(w, s->message, kind) &&
             (!u->of->ns.n || str_eq(u->of->ns, t->ns) || text_names(buf_str(&text), u->of->ns)))
             timelines_add(&used, u->of);
     }
@@ -245,7 +235,8 @@ void compare_admission(struct analysis *a, uint64_t good)
 {
     struct window *w = a->window;
     const struct symptom *s = a->symptom;
-    for (unsigned i = 0; i < kind_builtin_count() && text_has(s->message, "webhook|olicy"); i++) {
+    for (unsigned i = 0; i < kind_builtin_count() && text_has(s->message, "webhook|policy|Policy");
+         i++) {
         if (!str_starts(str_of(kind_at(i)->group), "admissionregistration")) continue;
         window_each(t, w, kind_at(i), ALL_NAMESPACES) {
             const struct object *o = timeline_at(w, t, a->onset);

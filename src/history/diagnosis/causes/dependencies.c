@@ -284,6 +284,22 @@ static bool pods_share_volume(const struct object *one, const struct object *oth
     return false;
 }
 
+/* Returns whether a pod with this spec uses the files, the network or the address of its node. */
+static bool uses_node(struct mp spec)
+{
+    return value_has_member(mp_get(spec, "volumes"), "hostPath", NULL) ||
+           mp_bool(mp_get(spec, "hostNetwork"), false) ||
+           value_has_member(spec, "fieldPath", "status.hostIP|status.hostIPs");
+}
+
+/* Returns whether a pod with this spec knows a way to the ports of its node. A name server is often a cache there. */
+static bool may_call_node(struct mp spec)
+{
+    return mp_bool(mp_get(spec, "hostNetwork"), false) ||
+           mp_path(spec, "dnsConfig.nameservers").count ||
+           value_has_member(spec, "fieldPath", "status.hostIP|status.hostIPs|spec.nodeName");
+}
+
 /* Returns how another pod is tied to the failing one. Its text is a format for the name of that pod's workload. */
 static struct suspect tie_to(const struct analysis *a, const struct object *other)
 {
@@ -299,8 +315,7 @@ static struct suspect tie_to(const struct analysis *a, const struct object *othe
         is_privileged |= mp_bool(mp_path(c.value, "securityContext.privileged"), false);
     pod_each_container(c, object_field(s->pod, "spec"))
         has_limit |= value_str(c.value, "resources.limits.memory").n > 0;
-    if (has_port && text_has(object_field(s->pod, "spec").raw,
-                             "status.hostIP|spec.nodeName|hostNetwork|nameservers"))
+    if (has_port && may_call_node(object_field(s->pod, "spec")))
         return LINK(FACT_SERVER,
                     "%s serves a port on the node, whose address the failing pods use");
     if (is_privileged)
@@ -341,8 +356,7 @@ void follow_node(struct analysis *a, struct pod_run good, uint64_t since)
     bool lasts =
         !s->to.revision || s->times > 1 || symptom_ms(w, s) > STARTING_MS || a->verdict.failure;
     bool *checked = &a->verdict.checked[CHECK_NODE];
-    *checked = (sudden && lasts) ||
-               text_has(object_field(s->pod, "spec").raw, "hostPath|status.hostIP|hostNetwork");
+    *checked = (sudden && lasts) || uses_node(object_field(s->pod, "spec"));
     if (*checked) window_load(w, ALL_NAMESPACES);
     struct str ns = *checked ? ALL_NAMESPACES : s->subject->ns;
     window_each(t, w, kind_pod, ns) {

@@ -7,11 +7,14 @@
 enum { SUSPECTS_MAX = 48, GROUP_SIZE = 8, RESERVE_MS = SECOND_MS, DWARFS = 4 };
 /* With these words, the scheduler says that other pods are in the way. */
 #define CONTENTION_WORDS "Insufficient|Too many|ports|anti-affinity|pod affinity|cannot allocate"
+/* With these words, it speaks of something else that pods share. */
+#define SHARING_WORDS "spread|volume|volumes|persistentvolumeclaim|resource|resources|resourceclaim"
 /* Only these fields of a workload affect placement, quotas and endpoints. */
 #define SCHEDULING_FIELDS                                                                          \
-    "nodeSelector|affinity|tolerations|topologySpread|priority|preemption|schedul|nodeName|"       \
-    "replicas|parallelism|suspend|trategy|labels|resource|.ports|hostNetwork|olume|runtimeClass|"  \
-    "readinessGates"
+    "nodeSelector|affinity|tolerations|topologySpreadConstraints|priority|priorityClassName|"      \
+    "preemptionPolicy|schedule|schedulerName|schedulingGates|nodeName|replicas|parallelism|"       \
+    "suspend|strategy|updateStrategy|labels|resources|resourceClaims|ports|hostNetwork|volumes|"   \
+    "volumeMounts|volumeClaimTemplates|runtimeClassName|readinessGates"
 
 struct experiment {
     struct analysis *analysis;
@@ -78,17 +81,16 @@ static bool can_matter(const struct experiment *e, struct object_change *c)
         is_workload && !shrinks && e->plan.with_all_pods && text_has(s->message, CONTENTION_WORDS);
     /* Other workloads have no part in a mismatch of labels or taints. */
     if (is_workload && !is_own && t != e->plan.subject && e->plan.with_all_pods && s->message.n &&
-        !text_has(s->message, CONTENTION_WORDS "|spread|olume|esource"))
+        !text_has_phrase(s->message, SHARING_WORDS) && !text_has(s->message, CONTENTION_WORDS))
         return false;
     bool is_parameter = t->kind == kind_configmap && by_policy;
     if (t->ns.n && !str_eq(t->ns, s->subject->ns) && !competes && !is_parameter) return false;
-    const char *fields =
-        is_workload && !is_own ? SCHEDULING_FIELDS : "spec|data.|data[|labels|default|value";
+    const char *fields = !is_workload ? NULL : is_own ? "spec|labels" : SCHEDULING_FIELDS;
     if (is_workload && (e->plan.with_all_pods || s->reason == SYMPTOM_CLAIM))
         fields = SCHEDULING_FIELDS;
     if (is_precondition(e->analysis, c)) return false;
     if (t->kind == kind_cronjob && !is_own) {
-        if (c->before ? !change_touches(e->window, c, "spec.")
+        if (c->before ? !change_touches(e->window, c, "spec")
                       : workload_record(e->window, t)->last.worked)
             return false;
         if (makes_jobs_linger(e, c)) return true;

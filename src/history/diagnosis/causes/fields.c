@@ -198,8 +198,10 @@ static fact_set field_facts(const struct comparison *c, struct changed_field f,
 static bool is_hash(struct str value)
 {
     size_t digits = 0;
-    while (digits < value.n && isxdigit((unsigned char)value.p[digits])) digits++;
-    return digits == value.n && digits >= HASH_MIN && text_has(value, "a|b|c|d|e|f");
+    bool has_letter = false;
+    for (; digits < value.n && isxdigit((unsigned char)value.p[digits]); digits++)
+        has_letter |= islower((unsigned char)value.p[digits]) != 0;
+    return digits == value.n && digits >= HASH_MIN && has_letter;
 }
 
 fact_set setting_facts(const struct comparison *c, const struct changed_field *f, fact_set use)

@@ -25,14 +25,7 @@ struct fork {
 
 bool fork_holds(const struct kind *kind)
 {
-    static const char resources[] =
-        "namespaces nodes services configmaps secrets serviceaccounts resourcequotas limitranges "
-        "persistentvolumeclaims persistentvolumes storageclasses csinodes csidrivers "
-        "priorityclasses runtimeclasses poddisruptionbudgets controllerrevisions deviceclasses "
-        "devicetaintrules resourceslices resourceclaims resourceclaimtemplates clustertrustbundles";
-    return kind_has_pods(kind) ||
-           (!kind->custom && (strstr(kind->resource, "admissionpolic") ||
-                              text_names(str_of(resources), str_of(kind->resource))));
+    return kind_has(kind, KIND_NEEDED_BY_FORKS);
 }
 
 static void put_copy(struct fork *f, const struct object *o, struct mp body, bool is_changed)
@@ -129,7 +122,8 @@ static bool is_copied(struct fork *f, struct timeline *t)
         complete |= str_eq(f->namespaces.items[i]->ns, t->ns);
     /* ConfigMaps in other namespaces may be the parameters of admission policies. */
     if (!complete && !f->plan->with_all_pods) return t->kind == kind_configmap && f->has_policies;
-    if (!complete) return t->kind == kind_pod || t->kind == kind_resourceclaim;
+    if (!complete)
+        return t->kind == kind_pod || t->kind == kind_resourceclaim || t->kind == kind_csicapacity;
     if (is_bystander(f, t)) return t->kind == kind_pod;
     return !is_undone(f, t, NULL) &&
            (!kind_has_pods(t->kind) ||
@@ -143,7 +137,7 @@ static void copy_state(struct fork *f)
     timelines_add(&f->namespaces, subject);
     if (kind_is_workload(subject->kind)) window_load_pods(w, subject, f->plan->revision);
     for (struct timeline *t = w->all; t; t = t->next)
-        f->has_policies |= !t->ns.n && strstr(t->kind->resource, "admissionpolic");
+        f->has_policies |= kind_has(t->kind, KIND_POLICY);
     for (size_t i = 0; i < f->plan->undone_count; i++) {
         struct timeline *t = f->plan->undone[i]->of;
         if (t->ns.n && !str_eq(t->ns, subject->ns)) timelines_add(&f->namespaces, t);

@@ -81,8 +81,11 @@ static fact_set examine_pod_field(const struct comparison *c, const struct chang
     bool runs = !p->failing || is_container_failure(c->analysis->symptom);
     if (text_has(f->path, "metadata.")) {
         /* A label or annotation reaches a container only through the downward API. */
-        mem_auto char *reference = mem_printf("['%.*s']", STR_ARGS(f->key));
-        return runs && f->change && text_has(mp_get(p->pod, "spec").raw, reference)
+        mem_auto char *references =
+            mem_printf("metadata.labels['%.*s']|metadata.annotations['%.*s']", STR_ARGS(f->key),
+                       STR_ARGS(f->key));
+        return runs && f->change &&
+                       value_has_member(mp_get(p->pod, "spec"), "fieldPath", references)
                    ? setting_facts(c, f, FACT_USED)
                    : 0;
     }
@@ -93,11 +96,10 @@ static fact_set examine_pod_field(const struct comparison *c, const struct chang
                          c, f,
                          use_of(p, field_is_named(&(struct changed_field){.key = f->key}, p->text),
                                 f->is_addition));
-    struct str rest = text_after(f->path, "ontainers[name="), container = {0};
-    str_split(&rest, ']', &container);
+    struct str container = path_container(f->path);
     struct str digest = container_digest(p->good, container);
     if (text_has(f->path, "kube-api-access") ||
-        (str_is(rest, ".image") && digest.n &&
+        (str_ends(f->path, "].image") && digest.n &&
          str_eq(digest, container_digest(p->failing, container))))
         return 0;
     if (runs && p->failing && p->good && p->good->node != p->failing->node &&
@@ -150,6 +152,16 @@ static fact_set examine_mutator(const struct comparison *c, const struct changed
     return is_selected || !str_starts(f->path, "metadata") ? FACT_DIFFERS : 0;
 }
 
+/* Unlike a webhook, a mutating policy shows which fields it sets. `rule` may also be the binding of a policy. */
+static bool may_set_field(struct window *w, struct mp rule, struct str field)
+{
+    buf_auto struct buf expressions = BUF_INIT;
+    value_put_text(mp_path(rule, "spec.mutations"), &expressions);
+    window_each_named(policy, w, value_str(rule, "spec.policyName"))
+        value_put_text(doc_path(timeline_some_body(w, policy), "spec.mutations"), &expressions);
+    return !expressions.len || text_names(buf_str(&expressions), field);
+}
+
 /* A difference that the template does not explain was made by admission. */
 static void see_admitted_field(void *ctx, const struct difference *d)
 {
@@ -160,12 +172,12 @@ static void see_admitted_field(void *ctx, const struct difference *d)
     buf_auto struct buf rules = BUF_INIT;
     struct comparison c = {own->analysis, own->link, p->good->id->created_revision,
                            s->pod->id->created_revision, &rules};
-    struct str asked = timeline_template(w, s->subject, c.bad).raw, field = d->path;
+    struct mp asked = timeline_template(w, s->subject, c.bad);
+    struct str field = d->path;
     struct timelines mutators = {0};
     /* The template may have changed the field too, and admission have rewritten its value. */
     if (paths_overlap(buf_str(&p->explained), d->path) &&
-        (d->after.type != MP_STR || !asked.n ||
-         memmem(asked.p, asked.n, d->after.s.p, d->after.s.n)))
+        (d->after.type != MP_STR || asked.type != MP_MAP || value_has_part(asked, d->after)))
         return;
     fact_set facts = examine_pod_field(own, &(struct changed_field){NULL, d->path, d->before,
                                                                     d->after, key_of_path(d->path),
@@ -177,15 +189,13 @@ static void see_admitted_field(void *ctx, const struct difference *d)
     timelines_add(&c.link.via, s->source);
     for (struct str rest = d->path, word; text_next_word(&rest, "-_", &word);) field = word;
     for (unsigned i = 0; i < kind_builtin_count(); i++) {
-        if (!str_starts(str_of(kind_at(i)->resource), "mutating")) continue;
-        window_each(t, w, kind_at(i), ALL_NAMESPACES) {
+        const struct kind *kind = kind_at(i);
+        if (kind != kind_mutating_webhooks &&
+            !(kind_has(kind, KIND_POLICY) && kind_has(kind, KIND_SHAPES)))
+            continue;
+        window_each(t, w, kind, ALL_NAMESPACES) {
             struct mp body = doc_root(timeline_some_body(w, t));
-            struct str sets = mp_path(body, "spec.mutations").raw;
-            window_each_named(policy, w, value_str(body, "spec.policyName"))
-                if (!sets.n) sets = doc_path(timeline_some_body(w, policy), "spec.mutations").raw;
-            /* Unlike a webhook, a policy shows which fields it sets. */
-            if (body.type != MP_MAP || (sets.n && !memmem(sets.p, sets.n, field.p, field.n)))
-                continue;
+            if (body.type != MP_MAP || !may_set_field(w, body, field)) continue;
             timelines_add(&mutators, t);
             json_write(body, &rules);
         }
@@ -292,7 +302,7 @@ static void compare_digests(const struct comparison *c)
     pod_each_container(it, mp_get(p->pod, "spec")) {
         struct str name = value_str(it.value, "name");
         struct str old = container_digest(p->good, name), new = container_digest(p->failing, name);
-        mem_auto char *path = mem_printf("ontainers[name=%.*s].image\n", STR_ARGS(name));
+        mem_auto char *path = mem_printf("spec.%s[name=%.*s].image\n", it.field, STR_ARGS(name));
         if (old.n < SHOWN_DIGITS || new.n < SHOWN_DIGITS) continue;
         a->verdict.checked[CHECK_DIGEST] = true;
         if (str_eq(old, new) || text_has(buf_str(&p->differing), path)) continue;
@@ -365,7 +375,7 @@ static void compare_late(struct analysis *a, const struct late_failure *f)
     fact_set facts = is_soon && !f->varies && (f->repeats || crashes) ? 0
                      : is_soon || builds_up                           ? FACT_LATE
                                                                       : FACT_CLEARED;
-    bool has_worked = text_has(object_field(s->pod, "spec").raw, "readinessProbe") && !f->repeats;
+    bool has_worked = pod_has_readiness_probe(s->pod) && !f->repeats;
     if (!f->baseline.pod && !facts && !has_worked && !a->verdict.count) {
         a->worked_after = 0;
         suspect_creation(a, "every run since then has failed");

@@ -151,7 +151,8 @@ static struct object_change *recorded_cause(struct window *w, struct object_chan
     past_events_clear(&found);
     /* An autoscaler follows its metrics, unless its limits have just been changed. */
     if (!cause || !text_has(c->event->txn.user, "autoscaler")) return cause;
-    return cause->before && change_touches(w, cause, "Replicas|metrics") ? cause : NULL;
+    return cause->before && change_touches(w, cause, "minReplicas|maxReplicas|metrics") ? cause
+                                                                                        : NULL;
 }
 
 struct object_change *origin_of(struct window *w, const struct past_event *e)

@@ -41,5 +41,5 @@ void find_displaced_daemons(struct symptoms *all, struct timeline *t)
     window_index_namespace(all->window, t->ns);
     for (const struct timeline *pod = t->first_pod; pod; pod = pod->next_pod)
         lost_pods |= !unless_deleted(pod->present);
-    if (lost_pods) check_changes(all, t, "nodes|daemonsets", check_daemon);
+    if (lost_pods) check_changes(all, t, "nodes daemonsets", check_daemon);
 }

@@ -26,7 +26,8 @@ static const struct failure_row {
      .word = "dns",
      .phrases = "no such host|bad address|unknown host|unresolved address|host not found|"
                 "enotfound|eai again|gaierror|nxdomain|name resolution|"
-                "name or service not known|not resolve host|t resolve|not be resolved|"
+                "name or service not known|not resolve host|not be resolved|"
+                "can t resolve|couldn t resolve|"
                 "translate host name|tcp lookup|server misbehaving"},
     {.class = FAILURE_CERTIFICATE,
      .word = "certificate",
@@ -65,7 +66,7 @@ static const struct failure_row {
                 "low on resource memory|memory pressure"},
     {.class = FAILURE_EXHAUSTED,
      .word = "exhausted",
-     .phrases = "too many open files|emfile|eagain|t fork|cannot fork|"
+     .phrases = "too many open files|emfile|eagain|can t fork|couldn t fork|cannot fork|"
                 "resource temporarily unavailable|pool exhausted|are not enough|"
                 "start new thread"},
     {.class = FAILURE_PORT,
@@ -81,7 +82,8 @@ static const struct failure_row {
      .word = "unreachable",
      .phrases = "connection refused|connection reset|econnrefused|econnreset|ehostunreach|"
                 "enetunreach|unreachable|no route to host|connect exception|socket hang up|"
-                "closed connection|closed the connection|broken pipe|empty reply|t connect|"
+                "closed connection|closed the connection|broken pipe|empty reply|"
+                "can t connect|couldn t connect|"
                 "not connect|cannot connect|failed to connect|unable to connect"},
     {.class = FAILURE_IMAGE,
      .word = "image",
@@ -152,7 +154,7 @@ static void put_plain_line(struct str line, struct buf *out)
     }
     for (int is_rest = 0; is_rest < 2; is_rest++)
         mp_each(it, mp_read_buf(&record)) {
-            if (text_has(it.key, "level|severity") == is_rest) continue;
+            if (text_has(it.key, "level|levelname|loglevel|severity") == is_rest) continue;
             if (str_starts(it.key, "err") && (mp_str(it.value).n || it.value.type == MP_MAP))
                 buf_puts(&values, "error ");
             if (str_starts(it.key, "status")) buf_puts(&values, "status ");

@@ -62,9 +62,8 @@ static void link_see_reference(void *ctx, const struct named_reference *r)
                      gateway_kind_of(from) == GATEWAY_GATEWAY || (to == kind_service && t->first);
     /* Some controllers serve a class that has no object, and some issue the certificate of an Ingress. */
     if (to == kind_ingressclass && !t->first && !s->subject->first) is_needed = false;
-    if (to == kind_secret &&
-        text_has(object_field(o, "metadata.annotations").raw, "cert-manager.io/|tls-acme"))
-        is_needed = false;
+    mp_path_each(it, object_root(to == kind_secret ? o : NULL), "metadata.annotations")
+        if (text_has(it.key, "cert-manager.io/|tls-acme")) is_needed = false;
     const struct object *target = link_require(s, t, !is_needed);
     struct str key = value_str(r->source, "key");
     if (target && key.n && mp_get_str(object_field(t->first, "data"), key).type &&

@@ -182,9 +182,7 @@ void find_blocked_connections(struct symptoms *all, struct timeline *t)
         fails = all->items[i]->subject == t;
     if (is_client && fails) workload_add_services(w, t, w->end.revision, true, &named);
     if (!window_first(w, kind_networkpolicy, ALL_NAMESPACES)) return;
-    if (is_client)
-        check_changes(all, t, "networkpolicies|namespaces|deployments|statefulsets|daemonsets",
-                      check_client);
+    if (is_client) check_changes(all, t, reason_rows[SYMPTOM_NETWORK].kinds, check_client);
     if (t->kind == kind_service) check_changes(all, t, "networkpolicies", check_server);
 }
 
@@ -300,7 +298,7 @@ void compare_connections(struct symptoms *all, struct timeline *workload)
 
 /* The clients of which a Service must keep at least one. A proxy is recognized by its name or namespace. */
 enum audience { AUDIENCE_OUTSIDE, AUDIENCE_PROXIES, AUDIENCE_ANY, AUDIENCES };
-#define PROXY_NAMES "ingress|gateway|traefik|envoy|contour|haproxy|kong"
+#define PROXY_NAMES "ingress|gateway|ingressgateway|traefik|envoy|contour|haproxy|kong"
 
 static bool audience_connects(struct symptoms *all, enum audience audience,
                               struct timeline *service, struct timeline *workload,
@@ -347,9 +345,11 @@ void compare_clients(struct symptoms *all, struct timeline *service)
         text_has(mp_str(object_field(service->present, "spec.type")), "NodePort|LoadBalancer"),
         false, true};
     if (!service->first || !window_first(w, kind_networkpolicy, service->ns)) return;
-    window_each(t, w, kind_ingress, service->ns)
-        applies[AUDIENCE_PROXIES] |=
-            text_names(timeline_field(w, t, PAIR_AFTER, "spec").raw, service->name);
+    window_each(t, w, kind_ingress, service->ns) {
+        struct timelines backends = {0};
+        value_add_references(w, timeline_field(w, t, PAIR_AFTER, "spec"), t->ns, &backends);
+        applies[AUDIENCE_PROXIES] |= timelines_have(&backends, service);
+    }
     window_each_server(server, w, service, PAIR_AFTER) {
         struct timeline *t = server->workload;
         if (!t->first) continue;

@@ -177,7 +177,7 @@ static void add_denials(struct symptoms *all, struct timeline *account)
 
 void find_lost_permissions(struct symptoms *all, struct str ns)
 {
-    static const char resources[] = "roles|rolebindings|clusterroles|clusterrolebindings";
+    const char *kinds = reason_rows[SYMPTOM_PERMISSIONS].kinds;
     struct window *w = all->window;
     struct timelines users = {0};
     unsigned count = 0;
@@ -188,10 +188,10 @@ void find_lost_permissions(struct symptoms *all, struct str ns)
             timelines_add(&users, window_timeline(w, kind_clusterbinding, ALL_NAMESPACES, user));
     }
     for (unsigned i = 0; i < users.count; i++)
-        check_changes(all, users.items[i], resources, check_permissions);
+        check_changes(all, users.items[i], kinds, check_permissions);
     window_each(t, w, kind_serviceaccount, ns) {
         size_t known = all->count;
-        if (count++ < USERS_MAX) check_changes(all, t, resources, check_permissions);
+        if (count++ < USERS_MAX) check_changes(all, t, kinds, check_permissions);
         while (known < all->count && all->items[known]->minor && all->items[known]->affected.count)
             known++;
         if (known == all->count && w->denials) add_denials(all, t);
@@ -206,7 +206,7 @@ static struct timeline *token_account(struct window *w, struct timeline *t, uint
     bool by_default =
         mp_bool(timeline_field(w, account, revision, "automountServiceAccountToken"), true);
     bool has_token = mp_bool(mp_path(pod, "spec.automountServiceAccountToken"), by_default) ||
-                     text_has(mp_path(pod, "spec.volumes").raw, "serviceAccountToken");
+                     value_has_member(mp_path(pod, "spec.volumes"), "serviceAccountToken", NULL);
     return pod.type == MP_MAP && has_token ? account : NULL;
 }
 

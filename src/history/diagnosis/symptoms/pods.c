@@ -64,11 +64,11 @@ static struct failure placement_failure(const struct object *pod)
     struct failure f = {.reason = SYMPTOM_PLACEMENT, .message = why};
     if (text_has(why, "Insufficient|Too many pods|are in use|is in use|capacity left|used up"))
         f.reason = SYMPTOM_FULL;
-    if (text_has(why, "persistent|Persistent")) f.reason = SYMPTOM_CLAIM;
+    if (text_has(why, "persistent|Persistent|persistentvolume|persistentvolumeclaim"))
+        f.reason = SYMPTOM_CLAIM;
     return f;
 }
 
-/* Every active pod that is not ready has a failure. Those that are part of a normal start are dropped later. */
 /* A kubelet reports the phase Succeeded only after it has stopped the sandbox, which takes a while under load. */
 static bool pod_has_succeeded(const struct object *pod)
 {
@@ -81,6 +81,7 @@ static bool pod_has_succeeded(const struct object *pod)
     return has_completed || str_is(pod_phase(pod), "Succeeded");
 }
 
+/* Every active pod that is not ready has a failure. Those that are part of a normal start are dropped later. */
 static struct failure pod_failure(struct window *w, const struct object *pod)
 {
     if (!pod || pod->deleted_s || pod_is_ready(pod) || pod_has_succeeded(pod)) return healthy;
@@ -250,10 +251,12 @@ static bool may_have_failed(const struct timeline *t)
         if (e->type == EVENT_DELETING) break;
         if (e->type == EVENT_UNSCHEDULABLE || e->type == EVENT_CONDITION) return true;
         if (e->type != EVENT_STATUS) continue;
-        if (text_has(doc_root(e->status).raw, "terminated|DisruptionTarget")) return true;
-        if (!doc_condition_is_true(e->status, "Ready")) return true;
-        mp_path_each(it, doc_root(e->status), "containerStatuses")
-            if (value_int(it.value, "restartCount", 0)) return true;
+        if (!doc_condition_is_true(e->status, "Ready") ||
+            doc_condition(e->status, "DisruptionTarget").type == MP_MAP)
+            return true;
+        pod_each_container_status(it, doc_root(e->status), CONTAINERS_ALL)
+            if (container_has_ended(it.value) || value_int(it.value, "restartCount", 0))
+                return true;
     }
     return false;
 }

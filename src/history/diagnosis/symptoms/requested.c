@@ -67,14 +67,13 @@ static void see_new_field(void *ctx, const struct difference *d)
 {
     struct old_value_search *s = ctx;
     s->field = d;
-    if (d->after.type == MP_END || !text_has(d->path, "template.spec")) return;
+    if (d->after.type == MP_END || !path_has(d->path, "template.spec")) return;
     struct object_change *old = s->change;
     for (unsigned count = 0; old > old->of->changes && count < EARLIER_MAX && !s->found;) {
         if (!changes_template(--old)) continue;
         count++;
         /* Most values are new, which is much cheaper to see than to compare two versions. */
-        struct str was = object_contents(s->window, old->before).raw, text = mp_str(d->after);
-        if (!text.n || memmem(was.p, was.n, text.p, text.n))
+        if (value_has_part(object_pod_template(old->before), d->after))
             object_each_difference(s->window, old->before, old->after, see_old_field, s);
     }
 }

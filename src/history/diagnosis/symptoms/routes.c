@@ -104,6 +104,8 @@ static bool check_service(struct symptoms *all, struct timeline *t, uint64_t bef
 
 /* --- certificates --- */
 
+static const char expired_flaw[] = "its certificate has expired";
+
 /* Returns why clients would reject the Secret for these hosts at this time, or NULL. */
 static const char *certificate_flaw(struct window *w, const struct object *secret, struct mp hosts,
                                     int64_t ms, struct buf *certificate)
@@ -116,7 +118,7 @@ static const char *certificate_flaw(struct window *w, const struct object *secre
         !base64_decode(mp_str(mp_get(data, "tls.key")), &key) ||
         pki_check_pair(buf_str(certificate), buf_str(&key), NULL))
         return "it has no certificate with its key";
-    if (pki_expires(buf_str(certificate)) * SECOND_MS < ms) return "its certificate has expired";
+    if (pki_expires(buf_str(certificate)) * SECOND_MS < ms) return expired_flaw;
     mp_each(it, hosts)
         if (!pki_is_for_host(buf_str(certificate), mp_str(it.value)))
             return "its certificate is for other hosts";
@@ -133,7 +135,7 @@ static bool check_certificate(struct window *w, const struct object *old, struct
         return false;
     const char *flaw = certificate_flaw(w, new, hosts, out->from.ms, &later);
     out->minor = !flaw && before && pki_issuers_differ(buf_str(&earlier), buf_str(&later));
-    if (before ? !flaw && !out->minor : !flaw || !strstr(flaw, "expired")) return false;
+    if (before ? !flaw && !out->minor : flaw != expired_flaw) return false;
     if (!before)
         out->from = (struct instant){new->revision, pki_expires(buf_str(&later)) * SECOND_MS};
     out->reason = SYMPTOM_CERTIFICATE;
@@ -180,11 +182,10 @@ static struct timeline *unusable_backend(struct window *w, struct timeline *ingr
                                          uint64_t before, uint64_t after)
 {
     struct mp backend = mp_get(part, "service"), port = mp_get(backend, "port");
-    struct str name = value_str(backend, "name"),
-               old = timeline_field(w, ingress, before, "spec").raw;
+    struct str name = value_str(backend, "name");
     struct timeline *t = name.n ? window_timeline(w, kind_service, ingress->ns, name) : NULL;
     if (t && backend_is_usable(timeline_at(w, t, after), port)) return NULL;
-    if (t && old.n && memmem(old.p, old.n, backend.raw.p, backend.raw.n) &&
+    if (t && value_has_part(timeline_field(w, ingress, before, "spec"), backend) &&
         !backend_is_usable(timeline_at(w, t, before), port))
         return NULL;
     for (struct mp_iter it = mp_items(part); !t && mp_iter_next(&it);)
@@ -223,14 +224,12 @@ void find_broken_routes(struct symptoms *all, struct timeline *t)
     struct symptom expired = {.subject = t, .from = w->end};
     bool is_workload = kind_is_workload(t->kind) && timeline_workload(w, t) == t;
     check_fn *check = is_workload ? check_workload : check_ingress;
-    if (t->kind == kind_service)
-        check_changes(all, t, "services|deployments|statefulsets|daemonsets|jobs|pods",
-                      check_service);
+    if (t->kind == kind_service) check_changes(all, t, "services workloads", check_service);
     if (str_is(str_of(t->kind->group), "gateway.networking.k8s.io"))
-        check_changes(all, t, t->kind->resource, check_fields);
+        check_changes(all, t, t->kind->group, check_fields);
     if (!is_workload && t->kind != kind_ingress) return;
     size_t count = all->count;
-    check_changes(all, t, is_workload ? "secrets" : "ingresses|services|secrets", check);
+    check_changes(all, t, is_workload ? "secrets" : "ingresses services secrets", check);
     if (count == all->count && check(all, t, 0, w->end.revision, &expired))
         symptoms_add(all, &expired);
 }

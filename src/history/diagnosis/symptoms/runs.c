@@ -34,7 +34,7 @@ static void judge_runs(struct pod_run *runs)
 {
     for (struct pod_run *r = runs; r->pod; r++) {
         if (runs_to_completion(r->pod)) continue;
-        bool has_probe = text_has(object_field(r->pod, "spec").raw, "readinessProbe");
+        bool has_probe = pod_has_readiness_probe(r->pod);
         bool recurs = r[1].pod && r[1].pod->id == r->pod->id && r[1].exited &&
                       r[1].ms * 2 + (has_probe ? 0 : BRIEF_MS) >= r->ms;
         bool repeats = r > runs && r[-1].pod->id == r->pod->id && r[-1].exited && !r[-1].worked &&
@@ -48,8 +48,7 @@ static void judge_runs(struct pod_run *runs)
 static bool has_stopped_container(const struct object *pod)
 {
     mp_each(it, status_path(pod->status, "containerStatuses"))
-        if (mp_path(it.value, "state.running").type != MP_MAP &&
-            text_has(it.value.raw, "terminated"))
+        if (mp_path(it.value, "state.running").type != MP_MAP && container_has_ended(it.value))
             return true;
     return false;
 }

@@ -56,8 +56,11 @@ struct late_failure {
 struct late_failure pod_late_failure(struct window *w, struct timeline *t, const struct object *pod,
                                      struct instant onset);
 
+/* Returns whether the container of this status has ended, now or before its last restart. */
+static inline bool container_has_ended(struct mp status)
+{
+    return mp_path(status, "state.terminated").type == MP_MAP ||
+           mp_path(status, "lastState.terminated").type == MP_MAP;
+}
 #define pod_each_status(it, pod)                                                                   \
-    for (int is_main = 0; is_main < 2; is_main++)                                                  \
-        for (struct mp_iter it = mp_items(status_path(                                             \
-                 (pod)->status, is_main ? "containerStatuses" : "initContainerStatuses"));         \
-             mp_iter_next(&it);)
+    pod_each_container_status(it, doc_root((pod)->status.form), CONTAINERS_OF_TEMPLATE)

@@ -59,7 +59,7 @@ static void failure_end(struct symptoms *all, struct symptom *s)
         success = workload_next_success(w, s->subject, s->from.revision);
     if (success.revision && (!s->to.revision || success.revision < s->to.revision)) s->to = success;
     int64_t ms = symptom_ms(w, s);
-    bool explained = text_has(str_of(s->text), BAD_REASONS "|" BAD_PHASES "|cannot|was not");
+    bool explained = s->reason != SYMPTOM_CONDITION || vitals_names_failure(str_of(s->text));
     bool rolls_out = s->reason == SYMPTOM_CONDITION && kind_is_workload(s->subject->kind);
     bool starts = !explained && (!s->good || rolls_out);
     int64_t brief_ms = s->reason == SYMPTOM_NODE ? 0 : BRIEF_MS;

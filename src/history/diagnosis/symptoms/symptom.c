@@ -99,7 +99,7 @@ static bool may_affect(struct window *w, const struct user_change *u, struct tim
            service_selects(service, timeline_pod_shape(w, u->of, revision - 1));
 }
 
-void check_changes(struct symptoms *all, struct timeline *t, const char *resources, check_fn *check)
+void check_changes(struct symptoms *all, struct timeline *t, const char *kinds, check_fn *check)
 {
     struct window *w = all->window;
     /* A busy cluster has deleted many more objects than it has, and nothing about them fails anymore. */
@@ -113,7 +113,7 @@ void check_changes(struct symptoms *all, struct timeline *t, const char *resourc
     for (const struct user_change *u = w->all_changes; u->event && near < CHECKED_MAX; u++) {
         bool is_near = !u->of->ns.n || !t->ns.n || str_eq(u->of->ns, t->ns);
         if (!is_near && u->of->kind != kind_networkpolicy && !rbac_holds(u->of->kind)) continue;
-        if (!text_names(str_of(resources), str_of(u->of->kind->resource))) continue;
+        if (!kind_is_among(u->of->kind, kinds)) continue;
         if (may_affect(w, u, t) && (is_near ? ++near : far++ < CHECKED_MAX)) recent[count++] = u;
     }
     for (unsigned i = count; i-- && !window_is_late(w, FIND_RESERVE_MS);) {

@@ -113,9 +113,8 @@ static inline bool port_is_target(struct mp port, struct mp target)
  * If `before` is 0, it looks only for what fails as time passes. */
 typedef bool check_fn(struct symptoms *all, struct timeline *t, uint64_t before, uint64_t after,
                       struct symptom *out);
-/* Runs the check across each recent change by a user to one of these resources, which "|" separates. */
-void check_changes(struct symptoms *all, struct timeline *t, const char *resources,
-                   check_fn *check);
+/* Runs the check across each recent change by a user to one of these kinds (kind_is_among). */
+void check_changes(struct symptoms *all, struct timeline *t, const char *kinds, check_fn *check);
 
 void find_pod_failures(struct symptoms *all, struct timeline *pod);
 void find_bad_statuses(struct symptoms *all, struct timeline *t);

@@ -1,6 +1,7 @@
 #include "history/diagnosis/window/objects.h"
 
 #include "api/encoding/seal.h"
+#include "base/text_file.h"
 #include "kube/selector/affinity.h"
 #include "kube/selector/selector.h"
 #include "kube/selector/taints.h"
@@ -66,23 +67,50 @@ void put_difference_path(void *buf, const struct difference *d)
     buf_printf(buf, "%.*s\n", STR_ARGS(d->path));
 }
 
-bool change_touches(struct window *w, const struct object_change *c, const char *parts)
+struct field_search {
+    const char *fields;
+    bool found;
+};
+
+static void see_touched_field(void *search, const struct difference *d)
 {
-    buf_auto struct buf paths = BUF_INIT;
+    struct field_search *s = search;
+    s->found |= !s->fields || path_has(d->path, s->fields);
+}
+
+bool change_touches(struct window *w, const struct object_change *c, const char *fields)
+{
+    struct field_search search = {.fields = fields};
     if (!c || (!c->before && !c->after)) return false;
     if (!c->before || !c->after || !c->before->deleted_s != !c->after->deleted_s) return true;
-    object_each_difference(w, c->before, c->after, put_difference_path, &paths);
-    return text_has(buf_str(&paths), parts);
+    object_each_difference(w, c->before, c->after, see_touched_field, &search);
+    return search.found;
+}
+
+struct str window_kind_name(struct window *w, const struct kind *kind)
+{
+    if (!kind->custom) return str_of(kind->kind);
+    struct timeline *crd = window_timeline(w, kind_crd, ALL_NAMESPACES, str_of(kind->key));
+    struct str name = mp_str(doc_path(timeline_some_body(w, crd), "spec.names.kind"));
+    return name.n ? name : str_of(kind->key);
+}
+
+bool text_mentions_kind(struct window *w, struct str text, const struct kind *kind)
+{
+    buf_auto struct buf words = BUF_INIT, joined = BUF_INIT;
+    text_put_words(window_kind_name(w, kind), &words);
+    struct str name = text_trim(buf_str(&words));
+    for (size_t i = 0; i < name.n; i++)
+        if (name.p[i] != ' ') buf_putc(&joined, name.p[i]);
+    mem_auto char *spellings =
+        mem_printf("%.*s|%.*ss|%s|%s", STR_ARGS(name), STR_ARGS(name), joined.data, kind->resource);
+    return text_has_phrase(text, spellings);
 }
 
 const char *timeline_title(struct window *w, const struct timeline *t)
 {
-    struct str key = str_of(t->kind->key), kind = str_of(t->kind->kind);
-    if (t->kind->custom) {
-        struct timeline *crd = window_timeline(w, kind_crd, ALL_NAMESPACES, key);
-        kind = mp_str(doc_path(timeline_some_body(w, crd), "spec.names.kind"));
-    }
-    return window_printf(w, "%.*s %.*s", STR_ARGS(kind.n ? kind : key), STR_ARGS(t->name));
+    struct str kind = window_kind_name(w, t->kind);
+    return window_printf(w, "%.*s %.*s", STR_ARGS(kind), STR_ARGS(t->name));
 }
 
 bool timelines_have(const struct timelines *set, const struct timeline *t)
@@ -99,10 +127,14 @@ void timelines_add(struct timelines *set, struct timeline *t)
 
 /* --- workloads and their pods --- */
 
-bool kind_is_workload(const struct kind *kind)
+bool kind_is_among(const struct kind *kind, const char *list)
 {
-    return kind == kind_deployment || kind == kind_statefulset || kind == kind_daemonset ||
-           kind == kind_replicaset || kind == kind_rc || kind == kind_job || kind == kind_cronjob;
+    for (struct str rest = str_of(list), word; rest.n && str_split(&rest, ' ', &word);)
+        if (str_is(word, "workloads")
+                ? kind_has_pods(kind)
+                : str_is(word, kind->group) || (!kind->custom && str_is(word, kind->resource)))
+            return true;
+    return false;
 }
 
 struct mp object_pod_template(const struct object *o)
@@ -129,6 +161,13 @@ int64_t object_wanted_pods(const struct object *o)
     if (o->id->kind == kind_pod) return !pod_is_finished(o);
     const char *path = o->id->kind == kind_job ? "spec.parallelism" : "spec.replicas";
     return mp_i64(object_field(o, path), 1);
+}
+
+bool pod_has_readiness_probe(const struct object *pod)
+{
+    pod_each_container(it, object_field(pod, "spec"))
+        if (mp_get(it.value, "readinessProbe").type == MP_MAP) return true;
+    return false;
 }
 
 struct str pod_account(struct mp pod)
@@ -181,26 +220,32 @@ bool selector_selects(struct mp label_selector, struct mp object)
     return matches;
 }
 
+/* Links the timelines of one kind, and returns the new end of the list of workloads. */
+static struct timeline *link_kind(struct window *w, const struct kind *kind, struct str ns,
+                                  struct timeline *last)
+{
+    window_each(t, w, kind, ns) {
+        if (t->is_linked) continue;
+        t->is_linked = true;
+        struct timeline *top = timeline_workload(w, t);
+        if (top == t) last = last->next_workload = t;
+        if (t->kind != kind_pod) continue;
+        t->next_pod = top->first_pod;
+        top->first_pod = t;
+    }
+    return last;
+}
+
 struct timeline *window_index_namespace(struct window *w, struct str ns)
 {
-    const struct kind *const kinds[] = {kind_deployment, kind_statefulset, kind_daemonset,
-                                        kind_cronjob,    kind_replicaset,  kind_rc,
-                                        kind_job,        kind_pod};
     struct timeline *head = window_timeline(w, kind_namespace, ALL_NAMESPACES, ns), *last = head;
     if (head->is_indexed || !ns.n) return head;
     head->is_indexed = true;
     window_load(w, ns);
     while (last->next_workload) last = last->next_workload;
-    for (size_t i = 0; i < sizeof kinds / sizeof(struct kind *); i++)
-        window_each(t, w, kinds[i], ns) {
-            if (t->is_linked) continue;
-            t->is_linked = true;
-            struct timeline *top = timeline_workload(w, t);
-            if (top == t) last = last->next_workload = t;
-            if (t->kind != kind_pod) continue;
-            t->next_pod = top->first_pod;
-            top->first_pod = t;
-        }
+    for (unsigned i = 0; i < kind_builtin_count(); i++)
+        if (kind_is_workload(kind_at(i))) last = link_kind(w, kind_at(i), ns, last);
+    link_kind(w, kind_pod, ns, last);
     return head;
 }
 

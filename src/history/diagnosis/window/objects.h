@@ -6,6 +6,7 @@
 #include "history/diagnosis/window/words.h"
 #include "kube/apply/difference.h"
 #include "proto/object/containers.h"
+#include "proto/schema/kind_facts.h"
 
 #define ACCOUNT_PREFIX "system:serviceaccount:"
 
@@ -42,22 +43,34 @@ void object_each_difference(struct window *w, const struct object *before,
 /* Appends the path of the difference and a newline to `buf`, which is a struct buf. Pass it to object_each_difference
  * to list the changed paths. */
 void put_difference_path(void *buf, const struct difference *d);
-/* Returns whether the change creates or deletes the object, or changes a field whose path has one of these parts. */
-bool change_touches(struct window *w, const struct object_change *c, const char *parts);
+/* Returns whether the change creates or deletes the object, or changes one of these fields (path_has). If `fields`
+ * is NULL, any field counts. */
+bool change_touches(struct window *w, const struct object_change *c, const char *fields);
+/* Returns a name such as "Deployment", or the key of a custom resource whose definition is unknown. */
+struct str window_kind_name(struct window *w, const struct kind *kind);
+/* Returns whether the text has the name of the kind or of its resource, in any of their usual spellings. */
+bool text_mentions_kind(struct window *w, struct str text, const struct kind *kind);
 /* Returns a name such as "Deployment web". */
 const char *timeline_title(struct window *w, const struct timeline *t);
 
-bool kind_is_workload(const struct kind *kind);
+static inline bool kind_is_workload(const struct kind *kind)
+{
+    return kind_has(kind, KIND_WORKLOAD);
+}
 static inline bool kind_has_pods(const struct kind *kind)
 {
     return kind == kind_pod || kind_is_workload(kind);
 }
+/* Returns whether the list, which spaces separate, has the resource of a built-in kind, or the group of any kind. The
+ * word "workloads" stands for pods and workloads. The list may be NULL. */
+bool kind_is_among(const struct kind *kind, const char *list);
 /* Returns a workload's pod template, or the body of a pod. */
 struct mp object_pod_template(const struct object *o);
 struct mp timeline_template(struct window *w, struct timeline *t, uint64_t revision);
 /* Returns a template whose images, commands, variables and annotations may be those of another version. */
 struct mp timeline_pod_shape(struct window *w, struct timeline *t, uint64_t revision);
 int64_t object_wanted_pods(const struct object *o);
+bool pod_has_readiness_probe(const struct object *pod);
 struct str pod_account(struct mp pod);
 /* Returns the node that the pod is bound to, or NULL. */
 struct timeline *pod_node(struct window *w, const struct object *pod);

@@ -38,6 +38,18 @@ unsigned path_find(struct str path, const char *fields)
     return 0;
 }
 
+struct str path_container(struct str path)
+{
+    struct str key, name = {0};
+    while (path_next_key(&path, &key))
+        if (text_has(key, "containers|Containers")) {
+            path = str_starts(path, "[name=") ? text_after(path, "=") : (struct str){0};
+            str_split(&path, ']', &name);
+            break;
+        }
+    return name;
+}
+
 struct str key_of_path(struct str path)
 {
     struct str variable = text_after(path, "env[name="), key = {0};

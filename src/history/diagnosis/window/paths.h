@@ -11,6 +11,8 @@ static inline bool path_has(struct str path, const char *fields)
 {
     return path_find(path, fields);
 }
+/* Returns the name of the container that the path leads into, or an empty string. */
+struct str path_container(struct str path);
 /* Returns the name of the variable in a path, or else its last key. */
 struct str key_of_path(struct str path);
 /* Returns whether a list of paths, one per line, has this path, or one above or below it. */

@@ -1,5 +1,6 @@
 /* Finds the objects that an object depends on, from the names that occur in it. */
 #include "kube/references/references.h"
+#include "base/text_file.h"
 #include "history/diagnosis/window/objects.h"
 #include "proto/codec/base64.h"
 
@@ -121,18 +122,21 @@ void workload_add_services(struct window *w, struct timeline *t, uint64_t revisi
 
 /* --- references of any kind --- */
 
-/* Returns whether a field's name, such as `claimName` or `secretKeyRef`, or the value of `kind`, fits the resource. */
-static bool hint_fits(struct str hint, const struct kind *kind)
+/* Returns whether a field's name, such as `claimName` or `secretKeyRef`, or the value of `kind`, fits the kind. */
+static bool hint_fits(struct window *w, struct str hint, const struct kind *kind)
 {
-    static const char *const endings[] = {"name", "refs", "ref", "y"};
-    mem_auto char *word = mem_strndup(hint.n ? hint.p : "", hint.n);
-    for (char *c = word; *c; c++) *c = (char)tolower((unsigned char)*c);
-    for (size_t i = 0; i < COUNT_OF(endings); i++)
-        if (str_ends(str_of(word), endings[i])) word[strlen(word) - strlen(endings[i])] = 0;
-    if (strstr(word, "serviceaccount")) return kind == kind_serviceaccount;
-    if (strstr(word, "credential") && kind == kind_secret) return true;
-    return (strlen(word) >= 4 && strstr(kind->resource, word)) ||
-           memmem(word, strlen(word), kind->resource, strlen(kind->resource) - 1);
+    buf_auto struct buf words = BUF_INIT;
+    if (text_has_phrase(hint, "service account")) return kind == kind_serviceaccount;
+    if (kind == kind_secret && text_has_phrase(hint, "credential|credentials")) return true;
+    if (text_mentions_kind(w, hint, kind)) return true;
+    /* The hint may be a part of the kind's name, as "claim" is. */
+    text_put_words(hint, &words);
+    struct str part = text_trim(buf_str(&words));
+    const char *space = memrchr(part.p, ' ', part.n);
+    if (space && words_have_phrase(str_of(space), "name|ref|refs"))
+        part.n = (size_t)(space - part.p);
+    mem_auto char *phrase = mem_strndup(part.p, part.n);
+    return part.n > strlen("api") && text_has_phrase(window_kind_name(w, kind), phrase);
 }
 
 static void add_references(struct window *w, struct mp value, struct str hint, struct str ns,
@@ -146,13 +150,13 @@ static void add_references(struct window *w, struct mp value, struct str hint, s
     struct str own_hint = kind.n ? kind : hint;
     mp_each(it, value) {
         bool is_name = !it.map || str_is(it.key, "name");
-        if (!it.map || !text_has(it.key, "metadata|elector|Labels"))
+        if (!it.map || !text_has(it.key, "metadata|selector|Selector|Labels"))
             add_references(w, it.value, is_name ? own_hint : it.key, ns, out);
     }
     if (value.type != MP_STR || !value.s.n) return;
     window_each_named(t, w, value.s)
         if ((!t->ns.n || str_eq(t->ns, ns)) && (t->present || t->events.count) &&
-            hint_fits(hint, t->kind))
+            hint_fits(w, hint, t->kind))
             timelines_add(out, t);
 }
 

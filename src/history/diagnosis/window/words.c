@@ -9,10 +9,29 @@
 
 enum { WORDS_BYTES = 1024, PROSE_WORDS = 3 };
 
+/* Returns whether a word of the text goes on across this place. */
+static bool is_inside_word(struct str text, const char *at)
+{
+    if (at == text.p || at == text.p + text.n) return false;
+    unsigned char before = (unsigned char)at[-1], after = (unsigned char)*at;
+    if (!isalnum(before) || !isalnum(after)) return false;
+    if (!isupper(after)) return true;
+    /* The last capital of "TLSError" starts a word. */
+    return isupper(before) && (at + 1 == text.p + text.n || !islower((unsigned char)at[1]));
+}
+
+static bool text_has_part(struct str text, struct str part)
+{
+    const char *end = text.p + text.n;
+    for (const char *at = text.p; (at = memmem(at, (size_t)(end - at), part.p, part.n)); at++)
+        if (!is_inside_word(text, at) && !is_inside_word(text, at + part.n)) return true;
+    return false;
+}
+
 bool text_has(struct str text, const char *parts)
 {
     for (struct str rest = str_of(parts), part; text.n && str_split(&rest, '|', &part);)
-        if (memmem(text.p, text.n, part.p, part.n)) return true;
+        if (part.n && text_has_part(text, part)) return true;
     return false;
 }
 
@@ -68,6 +87,30 @@ void value_put_text(struct mp value, struct buf *out)
     mp_each(it, value) value_put_text(it.value, out);
     if (value.type == MP_STR) buf_printf(out, "%.*s\n", STR_ARGS(value.s));
     if (value.type == MP_INT) buf_printf(out, "%" PRId64 "\n", value.i);
+}
+
+static bool is_one_of(struct mp value, const char *texts)
+{
+    for (struct str rest = str_of(texts), text; str_split(&rest, '|', &text);)
+        if (value.type == MP_STR && str_eq(value.s, text)) return true;
+    return false;
+}
+
+bool value_has_member(struct mp value, const char *key, const char *texts)
+{
+    mp_each(it, value) {
+        if (it.map && str_is(it.key, key) && (!texts || is_one_of(it.value, texts))) return true;
+        if (value_has_member(it.value, key, texts)) return true;
+    }
+    return false;
+}
+
+bool value_has_part(struct mp value, struct mp part)
+{
+    if (value.type == part.type && mp_same(value, part)) return true;
+    mp_each(it, value)
+        if (value_has_part(it.value, part)) return true;
+    return false;
 }
 
 void text_put_words(struct str text, struct buf *out)
