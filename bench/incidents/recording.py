@@ -18,16 +18,14 @@ LOG_PATH = re.compile("/api/v1/namespaces/([^/]+)/pods/([^/]+)/log")
 
 
 def read_logs(admin: User) -> dict[str, str]:
-    """Returns the logs of unready and restarted containers. The keys are NAMESPACE/POD/CONTAINER/PREVIOUS."""
+    """Returns the logs of all containers. The keys are NAMESPACE/POD/CONTAINER/PREVIOUS."""
     logs = {}
     for pod in admin.call("GET", "/api/v1/pods")["items"]:
         namespace, name, status = pod["metadata"]["namespace"], pod["metadata"]["name"], pod["status"]
         if not tenant.uses(namespace):
             continue
         for container in status.get("initContainerStatuses", []) + status.get("containerStatuses", []):
-            if container.get("ready") and not container.get("restartCount"):
-                continue
-            for previous in "false", "true":
+            for previous in ("false", "true") if container.get("restartCount") else ("false",):
                 query = f"tailLines=200&container={container['name']}&previous={previous}"
                 with contextlib.suppress(ApiError, OSError, http.client.HTTPException):
                     logs[f"{namespace}/{name}/{container['name']}/{previous}"] = admin.request(
