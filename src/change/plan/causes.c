@@ -1,139 +1,29 @@
-/* Finds the step and the field behind a consequence. The forks prove that the change as a whole causes it. Which part
- * does is inferred from the objects and the message, and counts as certain only if there is no other part. */
+/* Finds the step and the field behind a consequence. The forks prove that the change as a whole causes it. For the part
+ * that does, this file states facts about each step and field, and the judge of the diagnosis weighs them. The result
+ * counts as certain only if there is no other part. */
 #include "change/plan/planner.h"
 
-#include "kube/apply/difference.h"
-#include "kube/manifest/noise.h"
+#include "history/diagnosis/causes/judge.h"
 #include "kube/references/references.h"
 
 #include <ctype.h>
 
-#define POLICIES                                                                                   \
-    "validatingadmissionpolicies validatingadmissionpolicybindings mutatingadmissionpolicies "     \
-    "mutatingadmissionpolicybindings "
-
-/* The resources that can cause each symptom in another object, and the fields that can, most likely first. */
-static const struct {
-    const char *resources, *fields;
-} suspects[SYMPTOM_REASON_COUNT] = {
-    [SYMPTOM_CONFIG] = {.resources = "clustertrustbundles",
-                        .fields =
-                            "Ref.|secret|configMap|data|runAs|subPath|Probe|ports|TrustBundle"},
-    [SYMPTOM_CLAIM] = {.resources = "storageclasses persistentvolumes persistentvolumeclaims nodes",
-                       .fields = "torageClass|claimName|olume|accessModes|replicas"},
-    [SYMPTOM_FULL] =
-        {.resources = WORKLOADS "nodes limitranges",
-         .fields = "requests|limits|default|replicas|priority|nodeSelector|ffinity|strategy"},
-    [SYMPTOM_PLACEMENT] = {.resources = WORKLOADS "nodes runtimeclasses",
-                           .fields =
-                               "nodeSelector|ffinity|toleration|taints|opologySpread|hostPort|"
-                               "hostNetwork|schedul|labels|replicas|strategy"},
-    [SYMPTOM_PROBE] = {.resources = "nodes", .fields = "nodeName"},
-    [SYMPTOM_PREEMPTED] = {.resources = WORKLOADS "nodes",
-                           .fields = "priority|taints|requests|replicas"},
-    [SYMPTOM_QUOTA] = {.resources = WORKLOADS "resourcequotas limitranges",
-                       .fields = "hard|resources|default|replicas|strategy"},
-    [SYMPTOM_REFUSED] = {.resources = POLICIES
-                         "namespaces limitranges configmaps validatingwebhookconfigurations "
-                         "mutatingwebhookconfigurations",
-                         .fields =
-                             "pod-security|securityContext|serviceAccount|ClassName|spec.limits|"
-                             "resources|expression|host"},
-    [SYMPTOM_NETWORK] = {.resources = WORKLOADS "networkpolicies namespaces",
-                         .fields = "spec.ingress|spec.egress|policyTypes|podSelector|labels|ports"},
-    [SYMPTOM_PERMISSIONS] = {.resources = "roles rolebindings clusterroles clusterrolebindings",
-                             .fields = "rules|subjects|erviceAccount|labels"},
-    [SYMPTOM_ENDPOINTS] = {.resources = "nodes",
-                           .fields =
-                               "spec.selector|template.metadata.labels|replicas|targetPort|ports"},
-    [SYMPTOM_ROUTE] =
-        {.resources = "referencegrants namespaces",
-         .fields = "backend|targetPort|ports|parentRefs|listeners|hostname|selector|labels"},
-    [SYMPTOM_ZERO] = {.resources = "", .fields = "replicas"},
-    [SYMPTOM_PAUSED] = {.resources = "", .fields = "paused"},
-    [SYMPTOM_REFERENCE] = {.resources = "", .fields = "Name|Ref|service|resources|served"},
-    [SYMPTOM_EVICTION] = {.resources = "poddisruptionbudgets",
-                          .fields = "vailable|replicas|selector|labels"},
-    [SYMPTOM_DATA] = {.resources = "statefulsets", .fields = "Retention|replicas|properties"},
+/* A candidate's item. A NULL field stands for the step as a whole. */
+struct part {
+    struct plan_step *step;
+    const char *field;
 };
-
-struct field_walk {
-    struct planner *planner;
-    struct changed_field **end;
-    struct buf path;
-};
-
-/* A difference may be a whole list or map, but a line belongs to one value. */
-static void causes_add_leaves(struct field_walk *w, struct mp before, struct mp after)
-{
-    size_t length = w->path.len;
-    struct mp shape = after.type ? after : before;
-    if (mp_same(before, after) ||
-        field_is_noise(&(struct difference){buf_str(&w->path), before, after}))
-        return;
-    if ((shape.type != MP_MAP && shape.type != MP_ARRAY) || !shape.count ||
-        (before.type && before.type != shape.type)) {
-        struct changed_field *f = *w->end = arena_new_of(w->planner->memory, struct changed_field);
-        *f = (struct changed_field){arena_text(w->planner->memory, buf_str(&w->path)), before,
-                                    after, NULL};
-        w->end = &f->next;
-        return;
-    }
-    struct mp_iter old = mp_items(before), new = mp_items(after);
-    for (unsigned i = 0; old.left || new.left; i++, w->path.len = length) {
-        bool is_new = mp_iter_next(&new),
-             is_old = (shape.type == MP_ARRAY || !is_new) && mp_iter_next(&old);
-        if (shape.type == MP_ARRAY) {
-            buf_printf(&w->path, "[%u]", i);
-            causes_add_leaves(w, is_old ? old.value : (struct mp){0},
-                              is_new ? new.value : (struct mp){0});
-        } else if (is_new || !mp_get_str(after, old.key).type) {
-            difference_put_key(&w->path, is_new ? new.key : old.key);
-            causes_add_leaves(w, is_new ? mp_get_str(before, new.key) : old.value,
-                              is_new ? new.value : (struct mp){0});
-        }
-    }
-}
-
-static void causes_see_difference(void *walk, const struct difference *d)
-{
-    struct field_walk *w = walk;
-    buf_clear(&w->path);
-    buf_append(&w->path, d->path.p, d->path.n);
-    causes_add_leaves(w, d->before, d->after);
-}
-
-void causes_list_fields(struct planner *p, struct plan_step *s, struct mp before, struct mp after)
-{
-    struct field_walk w = {p, &s->fields, BUF_INIT};
-    difference_each(s->key.kind->custom ? NULL : s->key.kind->versions[0].type, before, after,
-                    causes_see_difference, &w);
-    buf_free(&w.path);
-}
-
-/* Scores grow by SIGN for each independent sign, and by less for the rank of a field. */
-enum { SIGN = 16 };
-
-static int causes_score_field(const struct consequence *c, const struct changed_field *f)
-{
-    struct str path = str_of(f->path), last = {0}, word,
-               value = mp_str(f->after.type ? f->after : f->before);
-    int score = 0, rank = 2 * SIGN;
-    for (struct str rest = str_of(suspects[c->reason].fields);
-         !score && rest.n && str_split(&rest, '|', &word); rank--)
-        if (memmem(path.p, path.n, word.p, word.n)) score = rank;
-    for (struct str rest = path; text_next_word(&rest, "-_", &word);)
-        if (!str_is(word, "type") && !isdigit((unsigned char)*word.p)) last = word;
-    bool is_own_name = str_eq(value, c->subject.name) && !score;
-    if (value.n > 1 && !is_own_name &&
-        (text_names(c->message, value) || str_eq(value, c->named.name)))
-        score += SIGN;
-    return score + (text_names(c->message, last) ? SIGN : 0);
-}
 
 static bool object_keys_equal(struct object_key a, struct object_key b)
 {
     return a.kind == b.kind && a.ns == b.ns && str_eq(a.name, b.name);
+}
+
+static bool causes_is_involved(const struct consequence *c, struct object_key k)
+{
+    for (unsigned i = 0; i < c->affected_count; i++)
+        if (object_keys_equal(k, c->affected[i])) return true;
+    return object_keys_equal(k, c->subject) || object_keys_equal(k, c->named);
 }
 
 struct reference_search {
@@ -147,53 +37,116 @@ static void causes_see_reference(void *search, const struct named_reference *r)
     s->found |= str_eq(r->name, s->sought.name) && !strcmp(r->resource, s->sought.kind->key);
 }
 
-static int causes_score_step(struct planner *p, const struct consequence *c,
-                             const struct plan_step *s)
+static bool causes_subject_names(struct planner *p, const struct consequence *c,
+                                 struct object_key k)
 {
-    bool is_near = !s->key.ns || s->key.ns == c->subject.ns || s->key.ns == c->named.ns,
-         is_mentioned = text_names(c->message, s->key.name);
-    struct reference_search search = {.sought = s->key};
-    if (object_keys_equal(s->key, c->subject) || object_keys_equal(s->key, c->named))
-        return 2 * SIGN;
-    for (unsigned i = 0; i < c->affected_count; i++)
-        if (object_keys_equal(s->key, c->affected[i])) return 2 * SIGN - 1;
-    if (is_near && is_mentioned)
-        references_each(c->subject.kind->key,
-                        object_root(world_find(p->changed->world, c->subject)),
-                        causes_see_reference, &search);
-    if (search.found) return 3 * SIGN;
-    if (!text_names(str_of(suspects[c->reason].resources), str_of(s->key.kind->resource))) return 0;
-    return !is_near                     ? 1
-           : kind_has_pods(s->key.kind) ? SIGN
-           : is_mentioned               ? 3 * SIGN
-                                        : 2 * SIGN - 2;
+    struct reference_search search = {.sought = k};
+    references_each(c->subject.kind->key, object_root(world_find(p->changed->world, c->subject)),
+                    causes_see_reference, &search);
+    return search.found;
+}
+
+/* Returns how the step's object is connected to the consequence, or 0 if it is not. */
+static fact_set causes_connection(struct planner *p, const struct consequence *c,
+                                  const struct plan_step *s)
+{
+    const struct kind *kind = s->key.kind;
+    bool is_near = !s->key.ns || s->key.ns == c->subject.ns || s->key.ns == c->named.ns;
+    bool is_named = is_near && text_names(c->message, s->key.name);
+    if (causes_is_involved(c, s->key)) return FACT_INPUT;
+    if (is_named && causes_subject_names(p, c, s->key)) return FACT_INPUT | FACT_USED;
+    if (!reason_may_come_from(c->reason, kind)) return 0;
+    if (!is_near) return FACT_RELATED | FACT_UNUSED;
+    if (kind_has_pods(kind)) return FACT_RELATED;
+    return FACT_SERVER | (is_named ? FACT_NAMED : 0);
+}
+
+/* Returns the last word of a path that says something, as "cpu" does in `hard["limits.cpu"]`. */
+static struct str causes_last_word(struct str path)
+{
+    struct str last = {0};
+    for (struct str word; text_next_word(&path, "-_", &word);)
+        if (!str_is(word, "type") && !isdigit((unsigned char)*word.p)) last = word;
+    return last;
+}
+
+/* A word of the message may be there by chance, so it takes two signs for the failure to name a field. */
+static fact_set causes_field_facts(const struct consequence *c, const struct changed_field *f,
+                                   bool fits)
+{
+    static const fact_set by_signs[] = {0, FACT_MENTIONED, FACT_NAMED, FACT_NAMED | FACT_MENTIONED};
+    struct str value = mp_str(f->after.type ? f->after : f->before);
+    bool is_distinctive = value.n > 1 && (fits || !str_eq(value, c->subject.name));
+    bool names_value =
+        is_distinctive && (text_names(c->message, value) || str_eq(value, c->named.name));
+    bool names_key = text_names(c->message, causes_last_word(str_of(f->path)));
+    if (!fits) return by_signs[names_value + names_key];
+    return FACT_FITS | (names_value || names_key ? by_signs[1 + names_value + names_key] : 0);
+}
+
+/* Of equal candidates, the judge takes the likelier field, and then the one that was added first. */
+static void causes_add(struct buf *candidates, struct arena *memory, struct part part,
+                       fact_set facts, size_t rank)
+{
+    struct part *item = arena_new_of(memory, struct part);
+    *item = part;
+    const struct candidate c = {facts, rank, UINT64_MAX - candidates->len, .item = item};
+    buf_append(candidates, &c, sizeof c);
+}
+
+static void causes_add_step(struct buf *candidates, struct arena *memory,
+                            const struct consequence *c, struct plan_step *s, fact_set connection)
+{
+    const char *only_field = s->fields && !s->fields->next ? s->fields->path : NULL;
+    /* Nearly any symptom can follow from a deletion, or from the loss of a node. */
+    causes_add(candidates, memory, (struct part){s, only_field},
+               connection | (s->verb >= PLAN_DELETE ? FACT_FITS : FACT_UNRELATED), 0);
+    for (const struct changed_field *f = s->fields; f; f = f->next) {
+        unsigned place = path_find(str_of(f->path), reason_rows[c->reason].fields);
+        /* A step that was refused has removed nothing. */
+        fact_set facts = s->has_effect || f->after.type ? causes_field_facts(c, f, place) : 0;
+        if (facts)
+            causes_add(candidates, memory, (struct part){s, f->path}, connection | facts,
+                       place ? place : SIZE_MAX);
+    }
+}
+
+static bool causes_counts(const struct consequence *c, const struct plan_step *s)
+{
+    return c->cause ? s == c->cause : s->has_effect;
+}
+
+/* The steps of one write, such as the loss of each node of a zone, are one part of the change. */
+static bool causes_have_one_part(const struct planner *p, const struct consequence *c)
+{
+    const struct plan_step *last = NULL;
+    plan_each_step(s, p) {
+        if (!causes_counts(c, s)) continue;
+        if (last && (!s->write || s->write != last->write)) return false;
+        last = s;
+    }
+    return true;
 }
 
 bool causes_find(struct planner *p, struct consequence *c)
 {
-    const struct plan_step *given = c->cause;
-    struct plan_step *last = NULL;
-    bool has_others = false;
-    int best = 0;
     if (c->field) return true;
+    buf_auto struct buf candidates = BUF_INIT;
+    struct arena *memory = arena_new();
+    bool is_alone = causes_have_one_part(p, c);
     plan_each_step(s, p) {
-        if (given ? s != given : !s->has_effect) continue;
-        has_others |= last && (!s->write || s->write != last->write);
-        last = s;
+        if (!causes_counts(c, s)) continue;
+        fact_set connection = is_alone ? FACT_PROVEN : causes_connection(p, c, s);
+        if (connection) causes_add_step(&candidates, memory, c, s, connection);
     }
-    plan_each_step(s, p) {
-        if (given ? s != given : !s->has_effect) continue;
-        int score = has_others ? causes_score_step(p, c, s) : 1,
-            of_field = s->verb >= PLAN_DELETE ? 2 * SIGN : 0;
-        const char *field = s->fields && !s->fields->next ? s->fields->path : NULL;
-        for (const struct changed_field *f = s->fields; f && score; f = f->next) {
-            int own = s->has_effect || f->after.type ? causes_score_field(c, f) : 0;
-            if (own > of_field) field = f->path, of_field = own;
-        }
-        if (!score || score + of_field <= best) continue;
-        best = score + of_field;
-        c->cause = s;
-        c->field = field;
+    struct candidate *all = (struct candidate *)candidates.data;
+    size_t leading;
+    judge_candidates(all, candidates.len / sizeof *all, &leading);
+    if (candidates.len) {
+        const struct part *best = all->item;
+        c->cause = best->step;
+        c->field = best->field;
     }
-    return !has_others && c->cause && (!c->field || !c->cause->fields->next);
+    arena_free(memory);
+    return is_alone && c->cause && (!c->field || !c->cause->fields->next);
 }

@@ -7,7 +7,7 @@
  *   workloads.c   compares the pods of the two forks, objects.c everything else, and losses.c what is gone
  *   latent.c      evicts, recreates and rolls out pods in both forks
  *   unchecked.c   names the programs that would have acted
- *   causes.c      finds the step and the field behind a consequence
+ *   causes.c      finds the step behind a consequence, and the field among those that fields.c has listed
  *   report.c      collects and sorts the results */
 #pragma once
 
@@ -179,7 +179,7 @@ static inline void consequence_affect(struct consequence *c, struct object_key k
 {
     if (c->affected_count < TIMELINES_MAX) c->affected[c->affected_count++] = k;
 }
-void causes_list_fields(struct planner *p, struct plan_step *s, struct mp before, struct mp after);
+void fields_list(struct planner *p, struct plan_step *s, struct mp before, struct mp after);
 /* Fills in the cause, and returns whether it is certain. */
 bool causes_find(struct planner *p, struct consequence *c);
 void report_add(struct planner *p, struct consequence *c);

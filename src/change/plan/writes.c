@@ -202,7 +202,7 @@ static void writing_report_refusal(struct writing *w, int status)
         (status >= 500 && !text_has(message, "typed patch")) ||
         (p->source->is_newer && w->schema && text_has(message, "Unsupported value")) ||
         (status == 404 && !value_str(response, "details.name").n);
-    causes_list_fields(p, w->step, w->live, w->manifest);
+    fields_list(p, w->step, w->live, w->manifest);
     w->step->outcome = "unchecked";
     writing_report(w, is_doubtful, is_doubtful ? "could not be tried in the fork" : "is refused",
                    message, field.n ? arena_text(p->memory, field) : NULL);
@@ -272,9 +272,8 @@ void writes_carry_out(struct planner *p, struct plan_step *s)
     if (status >= 400) writing_report_refusal(&w, status);
     if (status && status < 400) {
         if (s->verb != PLAN_DELETE)
-            causes_list_fields(p, s, w.live,
-                               w.live.type ? plan_keep(p, FIELD_VALUE(NULL, &w.response))
-                                           : s->manifest);
+            fields_list(p, s, w.live,
+                        w.live.type ? plan_keep(p, FIELD_VALUE(NULL, &w.response)) : s->manifest);
         s->outcome = s->verb == PLAN_DELETE                  ? (s->write ? "deleted" : "pruned")
                      : !w.live.type                          ? "created"
                      : s->fields || s->verb == PLAN_RECREATE ? "changed"

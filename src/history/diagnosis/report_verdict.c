@@ -155,7 +155,7 @@ static void add_evidence(struct report *r, const struct suspect *s, struct recor
                          FIELD_TEXT("evidence", "it affects an object that you may not see"));
         return;
     }
-    judge_put_evidence(s, &text);
+    judge_put_evidence(s->facts, s->why, &text);
     for (unsigned i = 0; i < FACT_COUNT; i++)
         if (s->facts >> i & 1)
             record_list_add(&facts, RECORD(FIELD_TEXT("name", judge_rules[i].name),

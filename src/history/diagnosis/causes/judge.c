@@ -23,54 +23,55 @@ static bool may_accuse(fact_set facts)
 
 static int by_points(const void *left, const void *right)
 {
-    const struct suspect *a = left, *b = right;
-    uint64_t x = a->change->event->revision, y = b->change->event->revision;
-    int lead = judge_points(b->facts) - judge_points(a->facts);
-    if (!lead) lead = (a->rank > b->rank) - (a->rank < b->rank);
-    return lead ? lead : (x < y) - (x > y);
+    const struct candidate *a = left, *b = right;
+    int order = judge_points(b->facts) - judge_points(a->facts);
+    if (!order) order = (a->rank > b->rank) - (a->rank < b->rank);
+    return order ? order : (a->sequence < b->sequence) - (a->sequence > b->sequence);
 }
 
-static bool act_together(const struct suspect *a, const struct suspect *b)
+static bool act_together(const struct candidate *a, const struct candidate *b)
 {
+    enum { ONE_RUN_MS = 1000 };
     if (a->group && a->group == b->group) return true;
-    if (!a->origin || !b->origin) return a->origin == b->origin;
-    /* A program deploys the work of many people, so only the changes of one run belong together. */
-    const struct past_event *one = a->origin->event, *other = b->origin->event;
-    return events_have_same_user(one, other) &&
-           (!event_is_by_program(one) || llabs(one->time_ms - other->time_ms) < SECOND_MS);
+    return str_eq(a->author, b->author) &&
+           (!a->is_shared || llabs(a->time_ms - b->time_ms) < ONE_RUN_MS);
 }
 
-size_t judge_suspects(struct suspect *suspects, size_t count, size_t *leading)
+size_t judge_candidates(struct candidate *all, size_t count, size_t *leading)
 {
     size_t likely = 0;
     bool is_contested = false;
     *leading = 0;
     if (!count) return 0;
-    qsort(suspects, count, sizeof *suspects, by_points);
-    int best = judge_points(suspects->facts);
-    for (const struct suspect *s = suspects; s < suspects + count; s++) {
-        int points = judge_points(s->facts);
-        bool is_close = points > best - MARGIN_POINTS,
-             is_joint = s->group && s->group == suspects->group;
-        is_contested |= is_close && !act_together(suspects, s);
-        *leading += is_close && points >= SUSPECT_POINTS;
-        likely += s == suspects + likely && may_accuse(s->facts) && (points == best || is_joint);
+    qsort(all, count, sizeof *all, by_points);
+    int best = judge_points(all->facts);
+    for (const struct candidate *c = all; c < all + count; c++) {
+        int points = judge_points(c->facts);
+        bool is_close = points > best - MARGIN_POINTS;
+        bool is_joint = points == best || (c->group && c->group == all->group);
+        if (is_close && !act_together(all, c)) is_contested = true;
+        if (is_close && points >= SUSPECT_POINTS) ++*leading;
+        if (c == all + likely && is_joint && may_accuse(c->facts)) likely++;
     }
     if (is_contested) return 0;
     if (likely) *leading = 0;
     return likely;
 }
 
-void judge_put_evidence(const struct suspect *s, struct buf *out)
+void judge_put_evidence(fact_set facts, const char *why, struct buf *out)
 {
-    const char *connection = s->why, *against = NULL, *doubt = NULL;
+    const char *support = NULL, *doubt = NULL;
     for (unsigned i = 0; i < FACT_COUNT; i++) {
-        const char **part = i <= FACT_NUMBER_RELATED   ? &connection
-                            : i < FACT_NUMBER_POSSIBLE ? &against
-                                                       : &doubt;
-        if (s->facts >> i & 1 && (!*part || part == &doubt)) *part = judge_rules[i].sentence;
+        if (!(facts >> i & 1)) continue;
+        const char *sentence = judge_rules[i].sentence;
+        if (i >= FACT_NUMBER_POSSIBLE)
+            doubt = sentence;
+        else if (i > FACT_NUMBER_RELATED && !support)
+            support = sentence;
+        else if (i <= FACT_NUMBER_RELATED && !why)
+            why = sentence;
     }
-    if (connection) buf_puts(out, connection);
-    if (against) buf_printf(out, ", and %s", against);
-    if (doubt && !(s->facts & FACT_UNSETTLED)) buf_printf(out, ", but %s", doubt);
+    if (why) buf_puts(out, why);
+    if (support) buf_printf(out, ", and %s", support);
+    if (doubt && !(facts & FACT_UNSETTLED)) buf_printf(out, ", but %s", doubt);
 }

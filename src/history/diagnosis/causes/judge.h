@@ -1,10 +1,12 @@
-/* Turns the facts about changes into a verdict. Finders state facts, and only this pure code weighs them.
+/* Turns the facts about changes into a verdict. The diagnosis and the planner state facts, and only this pure code
+ * weighs them.
  *
  * A change scores the sum of the points of its facts. A wrong name is worse than no name, so the best change is the
  * likely cause only if it has LIKELY_POINTS, and leads everybody else's changes by MARGIN_POINTS. */
 #pragma once
 
-#include "history/diagnosis/window/objects.h"
+#include "base/buf.h"
+#include "base/str.h"
 
 enum { SUSPECT_POINTS = 3, LIKELY_POINTS = 10, MARGIN_POINTS = 4 };
 
@@ -52,24 +54,25 @@ extern struct rule {
     const char *sentence;
 } judge_rules[FACT_COUNT];
 
-struct suspect {
+/* A change in the past or in a plan, as the judge sees it. */
+struct candidate {
     fact_set facts;
-    const char
-        *why; /* How the change is connected to the subject, or NULL if its facts say enough. */
-    struct timelines via; /* The other objects that `why` names. */
-    struct object_change *change;
-    /* The user's change to which a controller or an operator reacted with `change`, or `change` itself. It is NULL for
-     * a change without an author, such as the loss of a node. */
-    struct object_change *origin;
-    const void *group;    /* Suspects with the same group, unless it is NULL, act together. */
-    const char *sentence; /* A replacement for the description of the change, or NULL. */
-    size_t
-        rank; /* Its place among the suspects of the symptom from which it is inherited, from 1 on. */
+    /* Of candidates with equal points, the lowest rank comes first, and then the highest sequence. */
+    size_t rank;
+    uint64_t sequence;
+    /* The changes of one author do not contest each other, nor do those of one group, unless it is NULL. */
+    struct str author;
+    const void *group;
+    /* Many people act under the author's name, so only its changes at about the same time belong together. */
+    bool is_shared;
+    int64_t time_ms;
+    const void *item; /* The caller's own record of the change. */
 };
 
 int judge_points(fact_set facts);
-/* Sorts the suspects, and returns how many of the first ones are the likely cause. Without one, *leading is the number
- * of those that the headline names. */
-size_t judge_suspects(struct suspect *suspects, size_t count, size_t *leading);
-/* Appends the connection, and the strongest fact for and against the change. */
-void judge_put_evidence(const struct suspect *s, struct buf *out);
+/* Sorts the candidates, and returns how many of the first ones are the likely cause. Without one, *leading is the
+ * number of those that the headline names. */
+size_t judge_candidates(struct candidate *all, size_t count, size_t *leading);
+/* Appends the connection, and the strongest fact for and against the change. `why` replaces the connection's own
+ * sentence, unless it is NULL. */
+void judge_put_evidence(fact_set facts, const char *why, struct buf *out);

@@ -106,7 +106,7 @@ void analysis_inherit(struct analysis *a, struct symptom *other, struct suspect 
         struct suspect s = v->suspects[i];
         buf_auto struct buf why = BUF_INIT;
         if (link.why) buf_printf(&why, "%s; ", link.why);
-        judge_put_evidence(&LINK(s.rank ? 0 : s.facts, s.why), &why);
+        judge_put_evidence(s.rank ? 0 : s.facts, s.why, &why);
         s.why = arena_text(w->arena, buf_str(&why));
         /* Changes that are each shown to have broken something that the subject needs are all causes. */
         s.group = follows && (!link.why || s.facts & FACT_PROVEN) ? (const void *)a : v;
@@ -225,6 +225,31 @@ static void read_failure(struct analysis *a)
     if (said) a->verdict.failure = said;
 }
 
+static struct candidate candidate_of(const struct suspect *s)
+{
+    struct candidate c = {s->facts, s->rank, s->change->event->revision, .group = s->group,
+                          .item = s};
+    if (!s->origin) return c;
+    const struct past_event *e = s->origin->event;
+    c.author = e->txn.user;
+    c.time_ms = e->time_ms;
+    /* A program deploys the work of many people. */
+    c.is_shared = event_is_by_program(e) || event_has_unidentified_user(e);
+    return c;
+}
+
+/* Replaces the suspects by a sorted list that lives as long as the window. */
+static void judge_suspects(struct window *w, struct verdict *v)
+{
+    mem_auto struct suspect *unsorted = v->suspects;
+    mem_auto struct candidate *candidates = mem_alloc((v->count + 1) * sizeof *candidates);
+    for (size_t i = 0; i < v->count; i++) candidates[i] = candidate_of(&unsorted[i]);
+    v->likely = judge_candidates(candidates, v->count, &v->leading);
+    v->suspects = arena_array(w->arena, struct suspect, v->count + 1);
+    for (size_t i = 0; i < v->count; i++)
+        v->suspects[i] = *(const struct suspect *)candidates[i].item;
+}
+
 static void conclude(struct analysis *a)
 {
     struct verdict *v = &a->verdict;
@@ -233,7 +258,7 @@ static void conclude(struct analysis *a)
         if (!(*facts & (FACT_PROVEN | FACT_NEEDED | FACT_NAMED))) *facts |= a->circumstances;
         if (!(*facts & FACT_PROVEN) && window_is_late(a->window, 0)) *facts |= FACT_UNCERTAIN;
     }
-    v->likely = judge_suspects(v->suspects, v->count, &v->leading);
+    judge_suspects(a->window, v);
     if (a->symptom->doubtful) v->explanation = "it is too early to tell whether this is a failure";
     if (a->symptom->doubtful || a->symptom->reason == SYMPTOM_UNSEEN) v->likely = v->leading = 0;
     if (!v->explanation) v->explanation = explain_absence(a);
@@ -241,7 +266,6 @@ static void conclude(struct analysis *a)
     if (!v->incident)
         v->incident =
             v->likely ? v->suspects[v->likely - 1].change->event->revision : v->root->from.revision;
-    if (v->suspects) arena_on_free(a->window->arena, v->suspects, free);
 }
 
 const struct verdict *verdict_of(struct symptoms *all, struct symptom *s)

@@ -29,6 +29,21 @@ enum verdict_check {
 };
 extern const char *const verdict_check_texts[CHECK_COUNT];
 
+struct suspect {
+    fact_set facts;
+    /* How the change is connected to the subject, or NULL if its facts say enough. */
+    const char *why;
+    struct timelines via; /* The other objects that `why` names. */
+    struct object_change *change;
+    /* The user's change to which a controller or an operator reacted with `change`, or `change` itself. It is NULL for
+     * a change without an author, such as the loss of a node. */
+    struct object_change *origin;
+    const void *group;    /* Suspects with the same group, unless it is NULL, act together. */
+    const char *sentence; /* A replacement for the description of the change, or NULL. */
+    /* Its place among the suspects of the symptom from which it is inherited, from 1 on. */
+    size_t rank;
+};
+
 struct verdict {
     struct suspect *suspects; /* Those with the best evidence come first. */
     size_t count;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "history/diagnosis/symptoms/failure.h"
+#include "proto/schema/schema.h"
 
 enum symptom_trait {
     TRAIT_PODS = 1 << 0,       /* If the subject is a workload, it lacks working pods. */
@@ -142,5 +143,7 @@ static inline int reason_compare(enum symptom_reason a, enum symptom_reason b)
 {
     return reason_rows[a].depth - reason_rows[b].depth;
 }
+/* Returns whether a change to an object of this kind can cause the symptom in another object. */
+bool reason_may_come_from(enum symptom_reason reason, const struct kind *kind);
 /* Returns the reason for which admission rejects pods with this message. */
 enum symptom_reason reason_of_rejection(struct str message);

@@ -61,11 +61,15 @@ struct str event_automatic_manager(const struct past_event *e)
     return text_after(user, PROGRAM_USER_PREFIX);
 }
 
+bool event_has_unidentified_user(const struct past_event *e)
+{
+    return e->event.source.version && user_is_unidentified(e->txn.user);
+}
+
 bool events_have_same_user(const struct past_event *a, const struct past_event *b)
 {
-    bool is_vague = a->event.source.version && user_is_unidentified(a->txn.user);
     return str_eq(a->txn.user, b->txn.user) &&
-           (!is_vague || llabs(a->time_ms - b->time_ms) < SECOND_MS);
+           (!event_has_unidentified_user(a) || llabs(a->time_ms - b->time_ms) < SECOND_MS);
 }
 
 bool recorded_is_too_young(const struct window *w, int64_t onset_ms)

@@ -16,6 +16,7 @@ uint64_t recorded_creation(struct window *w, const struct object *o, struct time
 bool event_is_partly_known(struct window *w, const struct past_event *e);
 /* Returns the field manager that stands in for the user, unless it is a tool that people operate by hand. */
 struct str event_automatic_manager(const struct past_event *e);
+bool event_has_unidentified_user(const struct past_event *e);
 /* Many people use one program, so unidentified users count as the same only within one run of it. */
 bool events_have_same_user(const struct past_event *a, const struct past_event *b);
 

@@ -12,14 +12,14 @@
 
 enum { ROUNDS = 20000, SUSPECTS = 4 };
 
-static void check_accused(const struct suspect *accused, const struct suspect *all)
+static void check_accused(const struct candidate *accused, const struct candidate *all)
 {
     int points = judge_points(accused->facts);
     assert_true(points >= LIKELY_POINTS);
     assert_false(accused->facts &
                  (FACT_UNEXPLAINED | FACT_CLEARED | FACT_UNCERTAIN | FACT_RELATED));
-    for (const struct suspect *other = all; other < all + SUSPECTS; other++)
-        if (!str_eq(other->origin->event->txn.user, accused->origin->event->txn.user))
+    for (const struct candidate *other = all; other < all + SUSPECTS; other++)
+        if (!str_eq(other->author, accused->author))
             assert_true(points - judge_points(other->facts) >= MARGIN_POINTS);
 }
 
@@ -30,22 +30,17 @@ static void only_a_clear_lead_accuses_in_any_order(void **state)
     size_t accusations = 0;
     (void)state;
     for (int round = 0; round < ROUNDS; round++) {
-        struct past_event events[SUSPECTS];
-        struct object_change changes[SUSPECTS];
-        struct suspect suspects[SUSPECTS], reversed[SUSPECTS];
+        struct candidate suspects[SUSPECTS], reversed[SUSPECTS];
         for (unsigned i = 0; i < SUSPECTS; i++) {
-            events[i] = (struct past_event){
-                .revision = i + 1,
-                .txn.user = str_of(people[(size_t)rand_r(&seed) % COUNT_OF(people)])};
-            changes[i] = (struct object_change){.event = &events[i]};
-            suspects[i] = (struct suspect){.change = &changes[i], .origin = &changes[i]};
+            suspects[i] = (struct candidate){
+                .sequence = i, .author = str_of(people[(size_t)rand_r(&seed) % COUNT_OF(people)])};
             for (int k = 0; k < 3; k++) suspects[i].facts |= 1U << rand_r(&seed) % FACT_COUNT;
             reversed[SUSPECTS - 1 - i] = suspects[i];
         }
-        size_t leading, again, likely = judge_suspects(suspects, SUSPECTS, &leading);
-        assert_int_equal(judge_suspects(reversed, SUSPECTS, &again), likely);
+        size_t leading, again, likely = judge_candidates(suspects, SUSPECTS, &leading);
+        assert_int_equal(judge_candidates(reversed, SUSPECTS, &again), likely);
         assert_int_equal(again, leading);
-        assert_ptr_equal(reversed->change, suspects->change);
+        assert_int_equal(reversed->sequence, suspects->sequence);
         assert_false(likely && leading);
         for (size_t i = 0; i < likely; i++) check_accused(&suspects[i], suspects);
         accusations += likely;
