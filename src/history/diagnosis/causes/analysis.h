@@ -64,7 +64,7 @@ bool change_loses_node(const struct object_change *c);
 /* Returns whether the change more than doubles the pods of a workload. */
 bool is_large_scale_up(const struct object_change *c);
 
-/* --- comparisons (compare.c, fields.c, inputs.c and dependencies.c) --- */
+/* --- comparisons (compare.c, fields.c, inputs.c, dependencies.c, neighbors.c and controllers.c) --- */
 
 /* One field that a change touched, and that differs between the good and the bad version of its object. */
 struct changed_field {
@@ -111,10 +111,17 @@ fact_set pod_field_facts(const struct comparison *c, const struct changed_field 
 void follow_dependencies(struct analysis *a, struct pod_run good);
 /* Adds the suspects of the symptoms that a Service had at the onset, unless they began before `good`. */
 void follow_service(struct analysis *a, struct timeline *service, uint64_t good, fact_set if_down);
+/* Returns FACT_SUDDEN if no input of the failing pods has changed, as far as the analysis has found. */
+fact_set if_unchanged(const struct analysis *a);
+/* Adds the suspects of the symptoms which show that `agent` has stopped working on the failing pod's node. */
+void follow_agent(struct analysis *a, struct timeline *agent, uint64_t since, fact_set facts);
+/* Adds the suspects of the controllers of the symptom's source. `is_silent` means that they have not acted, as opposed
+ * to having reported a failure. */
+void follow_controller(struct analysis *a, bool is_silent);
 /* Adds suspects that act through the node of the failing pod, with changes after the revision `since`. */
 void follow_node(struct analysis *a, struct pod_run good, uint64_t since);
 
-/* --- experiments (experiment.c and fork.c) --- */
+/* --- experiments (candidates.c, experiment.c and fork.c) --- */
 
 /* Undoes each change since `good` in a fork. Returns whether that found changes without which the symptom is gone. */
 bool experiment_run(struct analysis *a, uint64_t good);

@@ -1,0 +1,148 @@
+/* Chooses the changes that are worth a fork. */
+#include "history/diagnosis/causes/experiment.h"
+
+#include "kube/selector/affinity.h"
+#include "proto/object/pod_resources.h"
+
+/* With these words, the scheduler says that other pods are in the way. */
+#define CONTENTION_WORDS "Insufficient|Too many|ports|anti-affinity|pod affinity|cannot allocate"
+/* With these words, it speaks of something else that pods share. */
+#define SHARING_WORDS "spread|volume|volumes|persistentvolumeclaim|resource|resources|resourceclaim"
+/* Only these fields of a workload affect placement, quotas and endpoints. */
+#define SCHEDULING_FIELDS                                                                          \
+    "nodeSelector|affinity|tolerations|topologySpreadConstraints|priority|priorityClassName|"      \
+    "preemptionPolicy|schedule|schedulerName|schedulingGates|nodeName|replicas|parallelism|"       \
+    "suspend|strategy|updateStrategy|labels|resources|resourceClaims|ports|hostNetwork|volumes|"   \
+    "volumeMounts|volumeClaimTemplates|runtimeClassName|readinessGates"
+
+double added_requests(const struct experiment *e, const struct object_change *c)
+{
+    struct str message = e->analysis->symptom->message;
+    struct str resource = text_has(message, "memory") ? STR("memory") : STR("cpu");
+    const struct object *sides[] = {c->before, c->after};
+    double totals[2];
+    for (int i = 0; i < 2; i++) {
+        struct amount each =
+            amount_of_pod(mp_get(object_pod_template(sides[i]), "spec"), "requests", resource);
+        totals[i] = (double)object_wanted_pods(sides[i]) *
+                    (text_has(message, "cpu|memory") ? (double)each.milli : 1);
+    }
+    return totals[1] - totals[0];
+}
+
+/* Returns whether Jobs of a CronJob completed before the change, and one after it has run for much longer. */
+static bool makes_jobs_linger(const struct experiment *e, const struct object_change *c)
+{
+    struct window *w = e->window;
+    struct pod_run done = workload_last_run(w, c->of, e->analysis->symptom->from);
+    if (!done.worked || done.started > c->event->revision) return false;
+    for (struct timeline *t = c->of->first_pod; t; t = t->next_pod) {
+        struct pod_run run = pod_last_run(w, t, NULL, w->end);
+        if (run.started > c->event->revision && run.ms > 2 * done.ms + BRIEF_MS) return true;
+    }
+    return false;
+}
+
+/* Returns whether the control plane reads anything that the change touched. */
+static bool can_matter(const struct experiment *e, struct object_change *c)
+{
+    const struct symptom *s = e->analysis->symptom;
+    struct timeline *t = c->of;
+    bool is_workload = kind_has_pods(t->kind), is_own = t == s->subject;
+    bool is_config = t->kind == kind_configmap || t->kind == kind_secret;
+    bool by_policy = text_has(s->message, "Policy");
+    /* The pods of a Service are known to work, and configuration matters only where it is missing or a parameter. */
+    bool is_inert =
+        t->kind == kind_service || (is_config && s->reason != SYMPTOM_CONFIG && !by_policy);
+    if (!is_own && (s->subject->kind == kind_service ? !is_workload : is_inert)) return false;
+    /* Restarting pods is never a cause, and the subject cannot recover without its own creation. */
+    if (t->kind == kind_pod && !unless_deleted(c->after) && timeline_workload(e->window, t) != t)
+        return false;
+    if ((is_own && !c->before && c == t->changes) || !fork_holds(t->kind)) return false;
+    if (t->kind == kind_namespace && !str_eq(t->name, s->subject->ns)) return false;
+    bool shrinks =
+        !unless_deleted(c->after) || object_wanted_pods(c->after) < object_wanted_pods(c->before);
+    bool competes =
+        is_workload && !shrinks && e->plan.with_all_pods && text_has(s->message, CONTENTION_WORDS);
+    /* Other workloads have no part in a mismatch of labels or taints. */
+    if (is_workload && !is_own && t != e->plan.subject && e->plan.with_all_pods && s->message.n &&
+        !text_has_phrase(s->message, SHARING_WORDS) && !text_has(s->message, CONTENTION_WORDS))
+        return false;
+    bool is_parameter = t->kind == kind_configmap && by_policy;
+    if (t->ns.n && !str_eq(t->ns, s->subject->ns) && !competes && !is_parameter) return false;
+    const char *fields = !is_workload ? NULL : is_own ? "spec|labels" : SCHEDULING_FIELDS;
+    if (is_workload && (e->plan.with_all_pods || s->reason == SYMPTOM_CLAIM))
+        fields = SCHEDULING_FIELDS;
+    if (is_precondition(e->analysis, c)) return false;
+    if (t->kind == kind_cronjob && !is_own) {
+        if (c->before ? !change_touches(e->window, c, "spec")
+                      : workload_record(e->window, t)->last.worked)
+            return false;
+        if (makes_jobs_linger(e, c)) return true;
+    }
+    return change_loses_node(c) || (is_workload && added_requests(e, c) > 0) ||
+           change_touches(e->window, c, fields);
+}
+
+static void add_candidate(struct experiment *e, struct object_change *c, uint64_t good, size_t most)
+{
+    for (size_t i = 0; c && i < e->count; i++)
+        if (e->suspects[i] == c) return;
+    if (c && e->count < most && c->event->revision > good && c->event->revision <= e->newest &&
+        (e->newest == e->plan.revision || (c->before && !kind_has_pods(c->of->kind))) &&
+        can_matter(e, c) && origin_of(e->window, c->event))
+        e->suspects[e->count++] = c;
+}
+
+/* Returns whether the workload has a pod on a node that the failing pod may use. */
+static bool shares_nodes(const struct experiment *e, struct timeline *workload)
+{
+    struct window *w = e->window;
+    const struct mp spec = object_field(e->analysis->symptom->pod, "spec");
+    window_index_namespace(w, workload->ns);
+    for (struct timeline *t = timeline_workload(w, workload)->first_pod; t; t = t->next_pod) {
+        const struct object *pod = timeline_at(w, t, e->plan.revision);
+        if (!pod || !pod->node) continue;
+        const struct object *node =
+            timeline_at(w, window_timeline(w, kind_node, ALL_NAMESPACES, istr_str(pod->node)),
+                        e->plan.revision);
+        if (node && affinity_matches_node_selector(mp_get(spec, "nodeSelector"), node) &&
+            affinity_allows(mp_path(spec, "affinity.nodeAffinity"), node))
+            return true;
+    }
+    return false;
+}
+
+enum candidate_pass { PASS_NEARBY, PASS_SAME_NODES, PASS_ELSEWHERE, PASS_AFTER_ONSET, PASS_COUNT };
+
+static bool is_in_pass(const struct experiment *e, const struct user_change *u,
+                       enum candidate_pass pass)
+{
+    if (u->event->revision > e->analysis->onset) return pass == PASS_AFTER_ONSET;
+    if (!u->of->ns.n || str_eq(u->of->ns, e->analysis->symptom->subject->ns))
+        return pass == PASS_NEARBY;
+    if (pass != PASS_SAME_NODES) return pass == PASS_ELSEWHERE;
+    return e->plan.with_all_pods && kind_has_pods(u->of->kind) &&
+           !window_is_late(e->window, RESERVE_MS) && shares_nodes(e, u->of);
+}
+
+/* The number of experiments is limited, so the subject's own changes come first, and the others in passes. */
+void collect_candidates(struct experiment *e, uint64_t good)
+{
+    struct analysis *a = e->analysis;
+    struct window *w = e->window;
+    struct timeline *subject = a->symptom->subject;
+    e->count = 0;
+    for (size_t i = timeline_fold(w, subject); i--;)
+        if (!event_is_status(&subject->changes[i].event->event))
+            add_candidate(e, &subject->changes[i], good, SUSPECTS_MAX / 4);
+    analysis_each_symptom(s, a)
+        if (e->plan.with_all_pods && s->reason == SYMPTOM_NODE && s->subject->kind == kind_node)
+            add_candidate(e, timeline_change(w, s->subject, s->from.revision), good,
+                          SUSPECTS_MAX / 2);
+    /* Later changes are only tried together with others, which needs a time at which the subject worked. */
+    for (enum candidate_pass pass = 0; pass < (good ? PASS_COUNT : PASS_AFTER_ONSET); pass++)
+        analysis_each_change(u, a, good)
+            if (e->count < SUSPECTS_MAX && is_in_pass(e, u, pass))
+                add_candidate(e, timeline_change(w, u->of, u->event->revision), good, SUSPECTS_MAX);
+}

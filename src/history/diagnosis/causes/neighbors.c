@@ -1,0 +1,143 @@
+/* Follows failing pods to their node, and to the pods with which they share it or a volume. */
+#include "history/diagnosis/causes/analysis.h"
+
+void follow_agent(struct analysis *a, struct timeline *agent, uint64_t since, fact_set facts)
+{
+    const struct symptom *s = a->symptom;
+    symptoms_examine(a->all, agent->ns);
+    analysis_each_symptom(other, a) {
+        if (other->subject != agent || other->from.revision <= since ||
+            !analysis_coincides(a, other, s->from))
+            continue;
+        bool is_down = reason_has(other->reason, TRAIT_STOPPED);
+        for (const struct symptom *o = other; o && symptom_is_of_pods(other); o = o->others)
+            is_down |= o->trigger ? timelines_have(&o->affected, pod_node(a->window, s->pod))
+                                  : !o->pod || !o->pod->node || o->pod->node == s->pod->node;
+        if (is_down)
+            analysis_inherit(a, other,
+                             link_via(a, facts,
+                                      "%s has stopped working on the node of the failing pods",
+                                      agent));
+    }
+}
+
+static bool directory_contains(struct str outer, struct str inner)
+{
+    return outer.n > 1 && inner.n >= outer.n && memcmp(outer.p, inner.p, outer.n) == 0 &&
+           (inner.n == outer.n || inner.p[outer.n] == '/' || str_ends(outer, "/"));
+}
+
+static bool pods_share_volume(const struct object *one, const struct object *other)
+{
+    mp_path_each(a, object_root(one), "spec.volumes")
+        mp_path_each(b, object_root(other), "spec.volumes") {
+            struct str x = value_str(a.value, "hostPath.path"),
+                       y = value_str(b.value, "hostPath.path");
+            struct str claim = value_str(a.value, "persistentVolumeClaim.claimName");
+            if (one->node == other->node && (directory_contains(x, y) || directory_contains(y, x)))
+                return true;
+            if (claim.n && one->id->ns == other->id->ns &&
+                str_eq(claim, value_str(b.value, "persistentVolumeClaim.claimName")))
+                return true;
+        }
+    return false;
+}
+
+/* Returns whether a pod with this spec uses the files, the network or the address of its node. */
+static bool uses_node(struct mp spec)
+{
+    return value_has_member(mp_get(spec, "volumes"), "hostPath", NULL) ||
+           mp_bool(mp_get(spec, "hostNetwork"), false) ||
+           value_has_member(spec, "fieldPath", "status.hostIP|status.hostIPs");
+}
+
+/* Returns whether a pod with this spec knows a way to the ports of its node. A name server is often a cache there. */
+static bool may_call_node(struct mp spec)
+{
+    return mp_bool(mp_get(spec, "hostNetwork"), false) ||
+           mp_path(spec, "dnsConfig.nameservers").count ||
+           value_has_member(spec, "fieldPath", "status.hostIP|status.hostIPs|spec.nodeName");
+}
+
+/* Returns how another pod is tied to the failing one. Its text is a format for the name of that pod's workload. */
+static struct suspect tie_to(const struct analysis *a, const struct object *other)
+{
+    const struct symptom *s = a->symptom;
+    struct mp spec = object_field(other, "spec");
+    bool has_port = mp_bool(mp_get(spec, "hostNetwork"), false), is_privileged = false,
+         has_limit = object_field(s->pod, "spec.resources.limits.memory").type == MP_STR;
+    if (pods_share_volume(s->pod, other))
+        return LINK(FACT_SERVER, "%s shares a volume with the failing pods");
+    if (other->node != s->pod->node) return LINK(0, NULL);
+    pod_each_port(it, object_root(other)) has_port |= value_int(it.value, "hostPort", 0) > 0;
+    pod_each_container(c, object_field(other, "spec"))
+        is_privileged |= mp_bool(mp_path(c.value, "securityContext.privileged"), false);
+    pod_each_container(c, object_field(s->pod, "spec"))
+        has_limit |= value_str(c.value, "resources.limits.memory").n > 0;
+    if (has_port && may_call_node(object_field(s->pod, "spec")))
+        return LINK(FACT_SERVER,
+                    "%s serves a port on the node, whose address the failing pods use");
+    if (is_privileged)
+        return LINK(FACT_RELATED, "%s has privileged access to the node of the failing pods");
+    bool is_short = a->verdict.failure & (FAILURE_DISK | (has_limit ? 0 : FAILURE_MEMORY));
+    fact_set reported = text_has_phrase(s->message, "low on resource|pressure") ? FACT_FITS : 0;
+    return LINK(is_short || reported ? FACT_RELATED | reported : 0,
+                "%s competes with the failing pods for the resources of their node");
+}
+
+/* The context is the node on which the pods fail. */
+static fact_set examine_move(const struct comparison *c, const struct changed_field *f)
+{
+    struct mp pod = timeline_template(c->analysis->window, c->analysis->symptom->subject, c->bad);
+    bool accepts = pod_fits_node(pod, f->change->after, true);
+    return accepts != pod_fits_node(pod, f->change->before, true) &&
+                   accepts == (f->change->of == c->ctx)
+               ? FACT_DIFFERS
+               : 0;
+}
+
+void follow_node(struct analysis *a, struct pod_run good, uint64_t since)
+{
+    struct window *w = a->window;
+    const struct symptom *s = a->symptom;
+    struct timeline *node = pod_node(w, s->pod);
+    struct timelines followed = {{s->subject}, 1};
+    fact_set sudden = if_unchanged(a);
+    if (!node) return;
+    if (good.pod && good.pod->node && good.pod->node != s->pod->node) {
+        struct comparison c = {
+            a, LINK(FACT_RELATED | sudden, "it moved the pods to the node on which they fail"),
+            good.started, s->pod->revision, node};
+        compare_versions(&c, pod_node(w, good.pod), examine_move);
+        compare_versions(&c, node, examine_move);
+    }
+    /* The pods of a node are in any namespace, and reading them all is only worthwhile for a failure that lasts. */
+    bool lasts =
+        !s->to.revision || s->times > 1 || symptom_ms(w, s) > STARTING_MS || a->verdict.failure;
+    bool *checked = &a->verdict.checked[CHECK_NODE];
+    *checked = (sudden && lasts) || uses_node(object_field(s->pod, "spec"));
+    if (*checked) window_load(w, ALL_NAMESPACES);
+    struct str ns = *checked ? ALL_NAMESPACES : s->subject->ns;
+    window_each(t, w, kind_pod, ns) {
+        bool is_gone = !t->present &&
+                       (!t->events.count || t->events.items[t->events.count - 1].revision < since);
+        const struct object *pod = t->present;
+        for (size_t i = pod || is_gone ? 0 : timeline_fold(w, t); i-- && !pod;)
+            pod = t->changes[i].before;
+        struct suspect tie = pod ? tie_to(a, pod) : LINK(0, NULL);
+        struct timeline *workload = tie.facts ? timeline_workload(w, t) : s->subject;
+        if (timelines_have(&followed, workload) || window_is_late(w, 0)) continue;
+        *checked &= followed.count < TIMELINES_MAX;
+        if (followed.count == TIMELINES_MAX) return;
+        timelines_add(&followed, workload);
+        compare_workload(a, workload, since, link_via(a, tie.facts | sudden, tie.why, workload));
+        /* Many pods know the address of their node without needing any agent there. */
+        if (tie.facts & FACT_SERVER)
+            follow_agent(
+                a, workload, since,
+                sudden && (a->verdict.failure & (FAILURES_REMOTE | FAILURE_FILE | FAILURE_DISK) ||
+                           !a->errors.n)
+                    ? FACT_NEEDED
+                    : FACT_SERVER | sudden);
+    }
+}
