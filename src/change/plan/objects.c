@@ -2,9 +2,6 @@
  * diagnosis applies to a change in the past. */
 #include "change/plan/planner.h"
 
-#define ROLE_RESOURCES                                                                             \
-    "roles rolebindings clusterroles clusterrolebindings serviceaccounts namespaces"
-
 static struct object_key timeline_key(const struct timeline *t)
 {
     return t ? (struct object_key){t->kind, t->ns.n ? istr_get(t->ns) : NULL, t->name}
@@ -16,36 +13,45 @@ static struct object *objects_version(struct simulation *fork, struct object_key
     return (struct object *)unless_deleted(world_find(fork->world, k));
 }
 
-/* A workload gets only one of its real pods, for its address. */
-static void objects_fill(struct planner *p, struct window *w)
+static void objects_fill_kind(struct planner *p, struct window *w, struct world *world,
+                              const struct kind *kind)
 {
-    struct world *const worlds[] = {p->changed->world, p->unchanged->world};
-    for (int i = 0; i < 2; i++)
-        world_each_kind(kind, worlds[i]) {
-            if (kind == kind_event || kind == kind_endpointslice || kind == kind_node) continue;
-            world_each(a, worlds[i], kind, NULL) {
-                struct object_key k = object_key_of(a->object);
-                if (a->object->deleted_s || (i && objects_version(p->changed, k)) ||
-                    (kind == kind_pod && pod_is_finished(a->object)))
-                    continue;
-                if (kind_has_pods(kind) && workloads_topmost(worlds[i], a->object) != a->object)
-                    continue;
-                struct timeline *t = window_put_pair(w, objects_version(p->unchanged, k),
-                                                     objects_version(p->changed, k));
-                t->workload = t;
-            }
-        }
-    world_each(a, p->snapshot, kind_configmap, NULL) window_put_pair(w, a->object, a->object);
-    if (!window_first(w, kind_networkpolicy, ALL_NAMESPACES)) return;
+    world_each(a, world, kind, NULL) {
+        struct object *o = a->object;
+        struct object_key k = object_key_of(o);
+        bool is_added = world != p->changed->world && objects_version(p->changed, k);
+        if (is_added || o->deleted_s || (kind == kind_pod && pod_is_finished(o))) continue;
+        if (kind_has_pods(kind) && workloads_topmost(world, o) != o) continue;
+        struct timeline *t =
+            window_put_pair(w, objects_version(p->unchanged, k), objects_version(p->changed, k));
+        t->workload = t;
+    }
+}
+
+/* Gives each workload one of its real pods, whose address NetworkPolicies may name. */
+static void objects_fill_addresses(struct planner *p, struct window *w)
+{
     const struct object *last = NULL;
     world_each(a, p->snapshot, kind_pod, NULL) {
-        const struct object *top =
-            pod_is_ready(a->object) ? workloads_topmost(p->snapshot, a->object) : last;
+        if (!pod_is_ready(a->object)) continue;
+        const struct object *top = workloads_topmost(p->snapshot, a->object);
         if (top != last)
             window_put_pair(w, a->object, a->object)->workload =
                 window_timeline(w, top->id->kind, istr_str(a->ns), object_name(top));
         last = top;
     }
+}
+
+/* Puts both forks into the window. The objects that are to be checked are their own `workload`. */
+static void objects_fill(struct planner *p, struct window *w)
+{
+    struct world *const worlds[] = {p->changed->world, p->unchanged->world};
+    for (int i = 0; i < 2; i++)
+        world_each_kind(kind, worlds[i])
+            if (kind != kind_event && kind != kind_endpointslice && kind != kind_node)
+                objects_fill_kind(p, w, worlds[i], kind);
+    world_each(a, p->snapshot, kind_configmap, NULL) window_put_pair(w, a->object, a->object);
+    if (window_first(w, kind_networkpolicy, ALL_NAMESPACES)) objects_fill_addresses(p, w);
 }
 
 static void objects_report(struct planner *p, struct symptoms *all)
@@ -83,111 +89,189 @@ static bool objects_is_exposed(struct window *w, struct timeline *workload)
     return false;
 }
 
+/* Deleting a Service does harm if its workloads stay, and one of them is left without any Service. */
+static void objects_check_deleted_service(struct symptoms *all, struct timeline *t)
+{
+    struct window *w = all->window;
+    struct symptom s = {SYMPTOM_ENDPOINTS, t, .text = "is deleted although it has endpoints",
+                        .minor = true};
+    window_each_server(server, w, t, PAIR_BEFORE) {
+        if (!timeline_at(w, server->workload, PAIR_AFTER)) continue;
+        timelines_add(&s.affected, server->workload);
+        s.minor &= objects_is_exposed(w, server->workload);
+    }
+    if (s.affected.count) symptoms_add(all, &s);
+}
+
+/* Returns what is wrong with the endpoints of a Service that exists in the changed fork, or NULL. */
+static const char *objects_endpoints_fault(struct planner *p, struct window *w, struct timeline *t)
+{
+    const struct object *now = timeline_at(w, t, PAIR_AFTER);
+    bool selects = object_field(now, "spec.selector").count;
+    bool serves = objects_count_endpoints(w, t, PAIR_AFTER);
+    if (mp_is(object_field(now, "spec.type"), "ExternalName")) return NULL;
+    if (!t->first) return selects && !serves ? "has no endpoints" : NULL;
+    if (!objects_count_endpoints(w, t, PAIR_BEFORE)) return NULL;
+    if (selects || !object_field(t->first, "spec.selector").count)
+        return serves ? NULL : "loses all of its endpoints";
+    if (steps_change(p, "endpoints endpointslices", istr_get(t->ns))) return NULL;
+    return "loses its selector, so its endpoints no longer follow its pods";
+}
+
 static void objects_compare_endpoints(struct planner *p, struct symptoms *all, struct timeline *t)
 {
     struct window *w = all->window;
-    const struct object *now = timeline_at(w, t, PAIR_AFTER);
-    struct symptom s = {SYMPTOM_ENDPOINTS, t, .text = "loses all of its endpoints"};
-    bool selects = object_field(now, "spec.selector").count,
-         loses_selector = !selects && object_field(t->first, "spec.selector").count;
-    if (!loses_selector && objects_count_endpoints(w, t, PAIR_AFTER)) return;
-    if (t->first ? !objects_count_endpoints(w, t, PAIR_BEFORE) : !selects) return;
-    if (mp_is(object_field(now, "spec.type"), "ExternalName") ||
-        (now && loses_selector && steps_change(p, "endpoints endpointslices", istr_get(t->ns))))
+    if (!timeline_at(w, t, PAIR_AFTER)) {
+        if (objects_count_endpoints(w, t, PAIR_BEFORE)) objects_check_deleted_service(all, t);
         return;
-    s.minor = !now || !t->first;
-    if (s.minor)
-        s.text = now ? "has no endpoints" : "is deleted although it has endpoints";
-    else if (loses_selector)
-        s.text = "loses its selector, so its endpoints no longer follow its pods";
-    window_each_server(server, w, t, PAIR_BEFORE) {
-        struct timeline *workload = server->workload;
-        if (!now && !timeline_at(w, workload, PAIR_AFTER)) continue;
-        timelines_add(&s.affected, workload);
-        if (!now && !objects_is_exposed(w, workload)) s.minor = false;
     }
-    if (now || s.affected.count) symptoms_add(all, &s);
+    struct symptom s = {SYMPTOM_ENDPOINTS, t, .text = objects_endpoints_fault(p, w, t),
+                        .minor = !t->first};
+    if (!s.text) return;
+    window_each_server(server, w, t, PAIR_BEFORE) timelines_add(&s.affected, server->workload);
+    symptoms_add(all, &s);
 }
 
-/* Permissions are compared in the workload's namespace, for the cluster, and wherever a binding names its account. */
-static void objects_compare_permissions(struct planner *p, struct symptoms *all, struct timeline *t,
-                                        const struct buf *foreign)
+/* Returns the namespace whose ServiceAccounts a subject of a binding stands for, or an empty string. */
+static struct str objects_subject_namespace(struct mp subject)
 {
-    compare_permissions(all, t, t->ns);
-    if (!all->count) compare_permissions(all, t, ALL_NAMESPACES);
-    for (size_t i = 0; !all->count && i < foreign->len / sizeof(void *); i++) {
-        const struct timeline *binding = ((struct timeline **)foreign->data)[i];
-        struct str subjects = object_field(binding->first, "subjects").raw;
-        if (memmem(subjects.p, subjects.n, t->ns.p, t->ns.n))
-            compare_permissions(all, t, binding->ns);
-    }
-    objects_report(p, all);
+    struct str name = value_str(subject, "name"), rest = text_after(name, ACCOUNT_PREFIX), ns;
+    if (mp_is(mp_get(subject, "kind"), "ServiceAccount")) return value_str(subject, "namespace");
+    return str_split(&rest, ':', &ns) ? ns : text_after(name, "system:serviceaccounts:");
 }
 
-/* Lists the RoleBindings that have a subject from outside their namespace. */
+/* A RoleBinding in the namespace `to` for ServiceAccounts of the namespace `from`. */
+struct foreign_binding {
+    struct str from, to;
+};
+
 static void objects_list_foreign_bindings(struct window *w, struct buf *out)
 {
     window_each(t, w, kind_binding, ALL_NAMESPACES) {
-        bool is_foreign = false;
-        mp_path_each(it, object_root(t->first), "subjects")
-            is_foreign |= !str_eq(value_str(it.value, "namespace"), t->ns) &&
-                          text_has(it.value.raw, "ServiceAccount|system:serviceaccount");
-        if (is_foreign &&
-            timeline_at(w, window_timeline(w, kind_namespace, ALL_NAMESPACES, t->ns), PAIR_AFTER))
-            buf_append(out, &t, sizeof(void *));
+        struct timeline *ns = window_timeline(w, kind_namespace, ALL_NAMESPACES, t->ns);
+        if (!timeline_at(w, ns, PAIR_AFTER)) continue;
+        mp_path_each(it, object_root(t->first), "subjects") {
+            const struct foreign_binding b = {objects_subject_namespace(it.value), t->ns};
+            if (b.from.n && !str_eq(b.from, b.to)) buf_append(out, &b, sizeof b);
+        }
     }
+}
+
+/* The checks are costly in a large cluster, so each runs only where the change can have an effect. */
+struct check_scope {
+    struct planner *planner;
+    struct symptoms *all;
+    bool policies;    /* The change touches NetworkPolicies, or the namespaces that they select. */
+    bool connections; /* It touches anything by which clients find or reach Services. */
+    bool roles;       /* It touches permissions. */
+    struct buf foreign_bindings;
+};
+
+/* Returns whether a step changes an object of these kinds, or one is gone in the changed fork. */
+static bool objects_change(struct planner *p, const char *kinds)
+{
+    if (steps_change(p, kinds, NULL)) return true;
+    world_each_kind(kind, p->unchanged->world) {
+        if (!p->deleted.count || !kind_is_among(kind, kinds)) continue;
+        world_each(a, p->unchanged->world, kind, NULL)
+            if (!a->object->deleted_s && !objects_version(p->changed, object_key_of(a->object)))
+                return true;
+    }
+    return false;
+}
+
+static struct check_scope objects_scope(struct planner *p, struct symptoms *all)
+{
+    struct check_scope scope = {p, all,
+                                .policies = steps_change(p, "networkpolicies namespaces", NULL)};
+    scope.roles = objects_change(p, reason_rows[SYMPTOM_PERMISSIONS].kinds) ||
+                  steps_change(p, "serviceaccounts namespaces", NULL);
+    bool has_policies = world_count(p->changed->world, kind_networkpolicy);
+    scope.connections = scope.policies || objects_change(p, "services") ||
+                        (has_policies && steps_change(p, "workloads configmaps", NULL));
+    return scope;
+}
+
+static void objects_check_service(const struct check_scope *scope, struct timeline *t)
+{
+    struct planner *p = scope->planner;
+    struct window *w = scope->all->window;
+    bool is_changed = steps_find_effective(p, timeline_key(t));
+    window_each_server(s, w, t, PAIR_AFTER)
+        is_changed |= steps_find_effective(p, timeline_key(s->workload)) != NULL;
+    if (!timeline_at(w, t, PAIR_AFTER)) return;
+    bool has_new_policies =
+        scope->policies && (steps_change(p, "networkpolicies", istr_get(t->ns)) ||
+                            steps_change(p, "namespaces", NULL));
+    if (is_changed || has_new_policies) compare_clients(scope->all, t);
+    if (is_changed) compare_by_checks(scope->all, t);
+    if (!t->first) compare_new_service(scope->all, t);
+    compare_links(scope->all, t);
+}
+
+/* Permissions are compared in the workload's namespace, for the cluster, and wherever a binding names its account. The
+ * first loss is enough. */
+static void objects_check_permissions(const struct check_scope *scope, struct timeline *t)
+{
+    struct symptoms *all = scope->all;
+    const struct foreign_binding *bindings = (const void *)scope->foreign_bindings.data;
+    size_t known = all->count, count = scope->foreign_bindings.len / sizeof *bindings;
+    compare_permissions(all, t, t->ns);
+    if (all->count == known) compare_permissions(all, t, ALL_NAMESPACES);
+    for (size_t i = 0; i < count && all->count == known; i++)
+        if (str_eq(bindings[i].from, t->ns)) compare_permissions(all, t, bindings[i].to);
+}
+
+static void objects_check_workload(const struct check_scope *scope, struct timeline *t)
+{
+    struct planner *p = scope->planner;
+    const struct object *now = timeline_at(scope->all->window, t, PAIR_AFTER);
+    bool has_ended =
+        t->kind == kind_job && t->first && status_path(t->first->status, "conditions").count;
+    if (!now || has_ended) return;
+    bool is_changed = steps_find_effective(p, timeline_key(t)), runs = object_wanted_pods(now);
+    /* The pods of a workload that runs show themselves what they lack, once they are restarted. */
+    if (is_changed || p->deleted.count || !runs) compare_links(scope->all, t);
+    if (!runs) return;
+    if (is_changed || scope->connections) compare_connections(scope->all, t);
+    if (is_changed || scope->roles) objects_check_permissions(scope, t);
+}
+
+static void objects_check(const struct check_scope *scope, struct timeline *t)
+{
+    if (t->kind == kind_service) {
+        objects_check_service(scope, t);
+        return;
+    }
+    compare_by_checks(scope->all, t);
+    if (kind_has_pods(t->kind))
+        objects_check_workload(scope, t);
+    else if (timeline_at(scope->all->window, t, PAIR_AFTER))
+        compare_links(scope->all, t);
 }
 
 int objects_compare(struct planner *p)
 {
     struct window w;
     struct symptoms all = {.window = &w};
-    buf_auto struct buf foreign = BUF_INIT;
-    bool changes_policies = steps_change(p, "networkpolicies namespaces", NULL),
-         changes_roles =
-             steps_change(p, ROLE_RESOURCES, NULL) || text_has(buf_str(&p->deleted.items), "rbac.");
-    bool changes_network =
-        changes_policies || steps_change(p, "services", NULL) ||
-        text_has(buf_str(&p->deleted.items), "services") ||
-        (world_count(p->changed->world, kind_networkpolicy) &&
-         steps_change(p, "deployments statefulsets daemonsets pods configmaps", NULL));
+    struct check_scope scope = objects_scope(p, &all);
     /* A client in any namespace may have the name of a Service in a ConfigMap. */
-    if (changes_network) snapshot_want(p, plan_type(p, "configmaps"), NULL, STR(""), NULL);
+    if (scope.connections) snapshot_want(p, plan_type(p, kind_configmap->key), NULL, STR(""), NULL);
     int rc = snapshot_fetch(p);
     if (rc) return rc;
     window_open_pair(&w);
     objects_fill(p, &w);
-    objects_list_foreign_bindings(&w, &foreign);
+    objects_list_foreign_bindings(&w, &scope.foreign_bindings);
     window_each(t, &w, kind_service, ALL_NAMESPACES)
         if (t->count) objects_compare_endpoints(p, &all, t);
     objects_report(p, &all);
     /* Once the report is full of harm, the remaining checks could not change its verdict. */
     for (struct timeline *t = w.all; t && !p->omitted_harm && !simulation_is_late(p->changed);
          t = t->next) {
-        if (t->workload != t) continue;
-        const struct object *now = timeline_at(&w, t, PAIR_AFTER);
-        bool is_changed = steps_find_effective(p, timeline_key(t)),
-             is_workload = kind_has_pods(t->kind);
-        if (t->kind == kind_service) {
-            window_each_server(s, &w, t, PAIR_AFTER)
-                is_changed |= steps_find_effective(p, timeline_key(s->workload)) != NULL;
-            if (now && (is_changed ||
-                        (changes_policies && (steps_change(p, "networkpolicies", istr_get(t->ns)) ||
-                                              steps_change(p, "namespaces", NULL)))))
-                compare_clients(&all, t);
-        }
-        if (is_changed || t->kind == kind_ingress) compare_routes(&all, t);
-        bool has_ended =
-            t->kind == kind_job && t->first && status_path(t->first->status, "conditions").count;
-        if (now && !has_ended &&
-            (!is_workload || is_changed || p->deleted.count || !object_wanted_pods(now)))
-            compare_links(&all, t);
-        bool runs = is_workload && !has_ended && object_wanted_pods(now);
-        if (runs && (is_changed || changes_network)) compare_connections(&all, t);
+        if (t->workload == t) objects_check(&scope, t);
         objects_report(p, &all);
-        if (runs && (is_changed || changes_roles))
-            objects_compare_permissions(p, &all, t, &foreign);
     }
+    buf_free(&scope.foreign_bindings);
     symptoms_free(&all);
     window_free(&w);
     return 0;

@@ -105,9 +105,9 @@ MUST_CHECK int steps_read(struct planner *p);
 MUST_CHECK int steps_expand(struct planner *p);
 /* Returns the step that has changed or deleted the object, or NULL. */
 struct plan_step *steps_find_effective(struct planner *p, struct object_key k);
-/* Returns whether a step has changed one of these resources, in the namespace or for the whole cluster. With a NULL
- * `ns`, all namespaces count. */
-bool steps_change(struct planner *p, const char *resources, istr ns);
+/* Returns whether a step has changed an object of these kinds (kind_is_among), in the namespace or for the whole
+ * cluster. With a NULL `ns`, all namespaces count. */
+bool steps_change(struct planner *p, const char *kinds, istr ns);
 bool steps_may_prune(struct planner *p, const struct api_type *t);
 bool steps_release_owns(struct planner *p, struct mp object);
 

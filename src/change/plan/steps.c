@@ -28,13 +28,13 @@ struct plan_step *steps_find_effective(struct planner *p, struct object_key k)
     return s && s->has_effect ? s : NULL;
 }
 
-bool steps_change(struct planner *p, const char *resources, istr ns)
+bool steps_change(struct planner *p, const char *kinds, istr ns)
 {
     plan_each_step(s, p) {
         if (!s->has_effect || s->verb >= PLAN_DRAIN || s->key.kind->custom) continue;
         bool applies = !ns || (s->key.kind == kind_namespace ? str_is(s->key.name, ns)
                                                              : !s->key.ns || s->key.ns == ns);
-        if (applies && text_names(str_of(resources), str_of(s->key.kind->resource))) return true;
+        if (applies && kind_is_among(s->key.kind, kinds)) return true;
     }
     return false;
 }

@@ -43,55 +43,86 @@ static bool makes_jobs_linger(const struct experiment *e, const struct object_ch
     return false;
 }
 
+static bool is_rejected_by_policy(const struct experiment *e)
+{
+    return text_has(e->analysis->symptom->message, "Policy");
+}
+
+/* `c` is a change of another object than the subject, and not of a pod or workload. */
+static bool object_can_matter(const struct experiment *e, struct object_change *c)
+{
+    const struct symptom *s = e->analysis->symptom;
+    const struct timeline *t = c->of;
+    /* The pods behind a Service are known to work, and Services matter to nothing else. */
+    if (s->subject->kind == kind_service || t->kind == kind_service) return false;
+    if (t->kind == kind_namespace && !str_eq(t->name, s->subject->ns)) return false;
+    /* Configuration matters only where it is missing, or as the parameter of a policy, which may be anywhere. */
+    bool is_parameter = t->kind == kind_configmap && is_rejected_by_policy(e);
+    if (kind_has(t->kind, KIND_CONFIG) && s->reason != SYMPTOM_CONFIG && !is_rejected_by_policy(e))
+        return false;
+    if (t->ns.n && !str_eq(t->ns, s->subject->ns) && !is_parameter) return false;
+    return change_loses_node(c) || change_touches(e->window, c, NULL);
+}
+
+/* Returns whether the symptom is of a sort in which this change of another workload can have a part. */
+static bool workload_may_interfere(const struct experiment *e, const struct object_change *c)
+{
+    const struct symptom *s = e->analysis->symptom;
+    bool is_nearby = str_eq(c->of->ns, s->subject->ns);
+    if (!e->plan.with_all_pods) return is_nearby;
+    if (!text_has(s->message, CONTENTION_WORDS)) {
+        /* Other workloads have no part in a mismatch of labels or taints. */
+        bool is_mismatch = s->message.n && !text_has_phrase(s->message, SHARING_WORDS);
+        return c->of == e->plan.subject || (is_nearby && !is_mismatch);
+    }
+    if (is_nearby) return true;
+    return unless_deleted(c->after) &&
+           object_wanted_pods(c->after) >= object_wanted_pods(c->before);
+}
+
+static bool workload_can_matter(const struct experiment *e, struct object_change *c)
+{
+    struct window *w = e->window;
+    const struct symptom *s = e->analysis->symptom;
+    struct timeline *t = c->of;
+    bool is_own = t == s->subject;
+    /* Restarting pods is never a cause. */
+    if (t->kind == kind_pod && !unless_deleted(c->after) && timeline_workload(w, t) != t)
+        return false;
+    if (!is_own && !workload_may_interfere(e, c)) return false;
+    if (!is_own && t->kind == kind_cronjob) {
+        if (!c->before && workload_record(w, t)->last.worked) return false;
+        if (!change_touches(w, c, "spec")) return false;
+        if (makes_jobs_linger(e, c)) return true;
+    }
+    /* Admission and the node may object to any field of the subject's own pods. */
+    bool any_field = is_own && !reason_has(s->reason, TRAIT_UNPLACED);
+    return added_requests(e, c) > 0 ||
+           change_touches(w, c, any_field ? "spec|labels" : SCHEDULING_FIELDS);
+}
+
 /* Returns whether the control plane reads anything that the change touched. */
 static bool can_matter(const struct experiment *e, struct object_change *c)
 {
-    const struct symptom *s = e->analysis->symptom;
-    struct timeline *t = c->of;
-    bool is_workload = kind_has_pods(t->kind), is_own = t == s->subject;
-    bool is_config = t->kind == kind_configmap || t->kind == kind_secret;
-    bool by_policy = text_has(s->message, "Policy");
-    /* The pods of a Service are known to work, and configuration matters only where it is missing or a parameter. */
-    bool is_inert =
-        t->kind == kind_service || (is_config && s->reason != SYMPTOM_CONFIG && !by_policy);
-    if (!is_own && (s->subject->kind == kind_service ? !is_workload : is_inert)) return false;
-    /* Restarting pods is never a cause, and the subject cannot recover without its own creation. */
-    if (t->kind == kind_pod && !unless_deleted(c->after) && timeline_workload(e->window, t) != t)
-        return false;
-    if ((is_own && !c->before && c == t->changes) || !fork_holds(t->kind)) return false;
-    if (t->kind == kind_namespace && !str_eq(t->name, s->subject->ns)) return false;
-    bool shrinks =
-        !unless_deleted(c->after) || object_wanted_pods(c->after) < object_wanted_pods(c->before);
-    bool competes =
-        is_workload && !shrinks && e->plan.with_all_pods && text_has(s->message, CONTENTION_WORDS);
-    /* Other workloads have no part in a mismatch of labels or taints. */
-    if (is_workload && !is_own && t != e->plan.subject && e->plan.with_all_pods && s->message.n &&
-        !text_has_phrase(s->message, SHARING_WORDS) && !text_has(s->message, CONTENTION_WORDS))
-        return false;
-    bool is_parameter = t->kind == kind_configmap && by_policy;
-    if (t->ns.n && !str_eq(t->ns, s->subject->ns) && !competes && !is_parameter) return false;
-    const char *fields = !is_workload ? NULL : is_own ? "spec|labels" : SCHEDULING_FIELDS;
-    if (is_workload && (e->plan.with_all_pods || s->reason == SYMPTOM_CLAIM))
-        fields = SCHEDULING_FIELDS;
-    if (is_precondition(e->analysis, c)) return false;
-    if (t->kind == kind_cronjob && !is_own) {
-        if (c->before ? !change_touches(e->window, c, "spec")
-                      : workload_record(e->window, t)->last.worked)
-            return false;
-        if (makes_jobs_linger(e, c)) return true;
-    }
-    return change_loses_node(c) || (is_workload && added_requests(e, c) > 0) ||
-           change_touches(e->window, c, fields);
+    const struct timeline *t = c->of;
+    bool is_own = t == e->analysis->symptom->subject;
+    if (!fork_holds(t->kind) || is_precondition(e->analysis, c)) return false;
+    /* The subject cannot recover without its own creation. */
+    if (is_own && !c->before && c == t->changes) return false;
+    if (kind_has_pods(t->kind)) return workload_can_matter(e, c);
+    return is_own ? change_touches(e->window, c, NULL) : object_can_matter(e, c);
 }
 
 static void add_candidate(struct experiment *e, struct object_change *c, uint64_t good, size_t most)
 {
-    for (size_t i = 0; c && i < e->count; i++)
+    if (!c || e->count >= most) return;
+    if (c->event->revision <= good || c->event->revision > e->newest) return;
+    /* A search that goes further back looks only for something that was taken away. */
+    bool goes_further_back = e->newest != e->plan.revision;
+    if (goes_further_back && (!c->before || kind_has_pods(c->of->kind))) return;
+    for (size_t i = 0; i < e->count; i++)
         if (e->suspects[i] == c) return;
-    if (c && e->count < most && c->event->revision > good && c->event->revision <= e->newest &&
-        (e->newest == e->plan.revision || (c->before && !kind_has_pods(c->of->kind))) &&
-        can_matter(e, c) && origin_of(e->window, c->event))
-        e->suspects[e->count++] = c;
+    if (can_matter(e, c) && origin_of(e->window, c->event)) e->suspects[e->count++] = c;
 }
 
 /* Returns whether the workload has a pod on a node that the failing pod may use. */

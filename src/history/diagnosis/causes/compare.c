@@ -54,6 +54,36 @@ static void see_difference(void *ctx, const struct difference *d)
                                       buf_str(&words), is_new, .only_adds = !removes});
 }
 
+/* Returns the version that a change replaced. An object that is created again is compared with its predecessor. */
+static const struct object *version_before(const struct object_change *c, uint64_t good)
+{
+    const struct object *before = unless_deleted(c->before);
+    if (!unless_deleted(c->after)) return before;
+    while (!before && c > c->of->changes && (--c)->event->revision > good)
+        before = unless_deleted(c->before);
+    return before;
+}
+
+/* `exists` tells whether the object exists in the bad state. */
+static void see_change(struct version_walk *c, bool exists)
+{
+    const struct object *before = version_before(c->change, c->comparison->good),
+                        *after = unless_deleted(c->change->after);
+    const char *whole = NULL;
+    if (before && after) {
+        c->differs = false;
+        object_each_difference(c->comparison->analysis->window, before, after, see_difference, c);
+        if (!c->differs && !mp_same(object_field(before, "spec"), object_field(after, "spec")))
+            whole = "(reordered)";
+    } else if (after && exists) {
+        whole = "(created)";
+    } else if (before && !exists) {
+        whole = "(deleted)";
+    }
+    if (whole)
+        see_field(c, &(struct changed_field){c->change, str_of(whole), .is_addition = !before});
+}
+
 void compare_versions(const struct comparison *comparison, struct timeline *t, examine_fn *examine)
 {
     struct analysis *a = comparison->analysis;
@@ -65,24 +95,13 @@ void compare_versions(const struct comparison *comparison, struct timeline *t, e
     struct version_walk c = {comparison, examine, .has_both = first && last};
     unsigned count = 0;
     object_each_difference(w, first, last, put_difference_path, &c.net);
-    for (size_t i = timeline_fold(w, t);
-         i-- && t->changes[i].event->revision > good && count < CHANGES_MAX;) {
+    for (size_t i = timeline_fold(w, t); i-- && count < CHANGES_MAX;) {
         c.change = &t->changes[i];
-        if (c.change->event->revision > bad || event_is_status(&c.change->event->event)) continue;
-        const struct object *before = unless_deleted(c.change->before),
-                            *after = unless_deleted(c.change->after);
-        count += event_is_by_user(w, c.change->event);
-        /* An object that was deleted and created again is compared with its predecessor. */
-        for (size_t k = i; !before && after && k-- && t->changes[k].event->revision > good;)
-            before = unless_deleted(t->changes[k].before);
-        c.differs = false;
-        object_each_difference(w, before, after, see_difference, &c);
-        const char *whole = !before ? "(created)" : !after ? "(deleted)" : "(reordered)";
-        if (before && after
-                ? !c.differs && !mp_same(object_field(before, "spec"), object_field(after, "spec"))
-            : after ? last != NULL
-                    : before && !last)
-            see_field(&c, &(struct changed_field){c.change, str_of(whole), .is_addition = !before});
+        const struct past_event *e = c.change->event;
+        if (e->revision <= good) break;
+        if (e->revision > bad || event_is_status(&e->event)) continue;
+        count += event_is_by_user(w, e);
+        see_change(&c, last);
     }
     /* The cause may be among the versions that were not read. */
     if (t->cut > good || (count == CHANGES_MAX && c.net.len)) {
@@ -94,60 +113,74 @@ void compare_versions(const struct comparison *comparison, struct timeline *t, e
 
 /* --- objects of any kind --- */
 
+/* Returns whether an object without pods has reported this failure from its start, and for longer than a start takes. */
+static bool fails_from_creation(const struct analysis *a, const struct object_change *creation)
+{
+    const struct symptom *s = a->symptom;
+    if (s->good || kind_has_pods(s->subject->kind)) return false;
+    if (s->reason == SYMPTOM_IGNORED || s->reason == SYMPTOM_UNSEEN) return false;
+    if (s->to.revision && symptom_ms(a->window, s) < STARTING_MS) return false;
+    return s->from.ms - creation->event->time_ms < PROMPT_MS;
+}
+
+/* Returns whether the bad status is the controller's response to this very change. */
+static bool status_answers(const struct analysis *a, const struct object_change *c)
+{
+    const struct symptom *s = a->symptom;
+    if (!c->after || s->reason != SYMPTOM_CONDITION) return false;
+    const struct object *o = timeline_at(a->window, s->subject, s->from.revision);
+    return object_observed_generation(o, -1) == object_generation(c->after);
+}
+
 static fact_set examine_subject(const struct comparison *c, const struct changed_field *f)
 {
-    struct window *w = c->analysis->window;
     const struct symptom *s = c->analysis->symptom;
-    int64_t age_ms = s->from.ms - f->change->event->time_ms;
-    bool is_metadata = text_has(f->path, "metadata."), is_recent = c->good || age_ms < REACTS_MS;
-    if (str_is(f->path, "(created)")) {
-        bool was_starting = s->to.revision && symptom_ms(w, s) < STARTING_MS;
-        return age_ms < PROMPT_MS && !s->good && !was_starting && s->reason != SYMPTOM_IGNORED &&
-                       s->reason != SYMPTOM_UNSEEN && !kind_has_pods(s->subject->kind)
-                   ? FACT_INPUT
-                   : 0;
+    bool is_recent = c->good || s->from.ms - f->change->event->time_ms < REACTS_MS;
+    if (str_is(f->path, "(created)"))
+        return fails_from_creation(c->analysis, f->change) ? FACT_INPUT : 0;
+    if (text_has(f->path, "metadata."))
+        return is_recent && text_names(s->message, f->key) ? FACT_INPUT | FACT_NAMED : 0;
+    if (is_recent && field_is_named(f, s->message)) return FACT_INPUT | FACT_NAMED;
+    /* The comparison of pods covers their template, and no size makes admission reject a pod. */
+    if (s->pod || (s->reason == SYMPTOM_REFUSED && str_is(f->path, "spec.replicas"))) return 0;
+    bool is_deadline = is_recent && path_has(f->path, "activeDeadlineSeconds");
+    if (is_deadline && text_has_phrase(s->message, "deadline")) return FACT_INPUT | FACT_NAMED;
+    if (kind_is_workload(s->subject->kind)) {
+        bool is_timing = is_recent && path_has(f->path, "schedule|timeZone|concurrencyPolicy");
+        return is_timing || is_deadline ? FACT_INPUT : FACT_RELATED;
     }
-    if (is_recent && (is_metadata ? text_names(s->message, f->key) : field_is_named(f, s->message)))
-        return FACT_INPUT | FACT_NAMED;
-    if (is_metadata || s->pod || (s->reason == SYMPTOM_REFUSED && str_is(f->path, "spec.replicas")))
-        return 0;
-    if (is_recent && text_has_phrase(f->path, "active deadline") &&
-        text_has_phrase(s->message, "deadline"))
-        return FACT_INPUT | FACT_NAMED;
-    if (kind_is_workload(s->subject->kind))
-        return is_recent && text_has_phrase(f->path,
-                                            "schedule|time zone|concurrency policy|active deadline")
-                   ? FACT_INPUT
-                   : FACT_RELATED;
-    /* The bad status may be the controller's response to this very change. */
-    int64_t seen = object_observed_generation(timeline_at(w, s->subject, s->from.revision), -1);
-    return f->change->after && s->reason == SYMPTOM_CONDITION && !f->only_adds &&
-                   seen == object_generation(f->change->after)
-               ? FACT_INPUT
-               : FACT_RELATED;
+    return !f->only_adds && status_answers(c->analysis, f->change) ? FACT_INPUT : FACT_RELATED;
+}
+
+/* A new object breaks a subject only if that worked without it, and the failure cites it. */
+static fact_set examine_new_reference(const struct comparison *c,
+                                      const struct object_change *creation)
+{
+    const struct symptom *s = c->analysis->symptom;
+    if (!c->good || !text_names(s->message, creation->of->name)) return 0;
+    bool came_with_subject =
+        s->subject->count && events_have_same_user(s->subject->changes[0].event, creation->event);
+    return came_with_subject ? 0 : FACT_NAMED;
 }
 
 static fact_set examine_reference(const struct comparison *c, const struct changed_field *f)
 {
     const struct symptom *s = c->analysis->symptom;
     const struct timeline *t = f->change->of;
-    bool is_whole = f->path.p[0] == '(', is_removal = f->after.type == MP_END;
+    bool is_cited = text_names(s->message, t->name);
+    if (str_is(f->path, "(reordered)")) return 0;
+    if (str_is(f->path, "(created)")) return examine_new_reference(c, f->change);
+    if (str_is(f->path, "(deleted)")) return is_cited ? FACT_NAMED : FACT_INPUT;
     bool is_named = field_is_named(f, s->message) || names_member(s->message, f->before);
-    bool is_cited = text_names(s->message, t->name), is_data = str_starts(f->path, "data");
-    if (str_is(f->path, "(reordered)") ||
-        (text_has(f->path, "metadata") &&
-         (kind_has_pods(t->kind) || !text_has(f->path, "labels") || !is_named)))
-        return 0;
-    if (kind_has_pods(t->kind) && !is_whole)
+    bool is_removal = f->after.type == MP_END;
+    if (path_has(f->path, "metadata"))
+        return is_named && !kind_has_pods(t->kind) && path_has(f->path, "labels") ? FACT_NAMED : 0;
+    if (kind_has_pods(t->kind))
         return is_named && (f->is_addition || is_removal) ? FACT_NAMED : FACT_RELATED;
-    bool came_with_subject =
-        s->subject->count && events_have_same_user(s->subject->changes[0].event, f->change->event);
-    if (is_whole && f->is_addition && (!c->good || !is_cited || came_with_subject)) return 0;
-    if (is_named || (is_cited && is_whole)) return FACT_NAMED;
+    if (is_named) return FACT_NAMED;
     if (f->is_addition) return FACT_RELATED;
-    return is_cited                                           ? FACT_MENTIONED
-           : is_whole || (is_data && (is_removal || c->good)) ? FACT_INPUT
-                                                              : FACT_RELATED;
+    if (is_cited) return FACT_MENTIONED;
+    return str_starts(f->path, "data") && (is_removal || c->good) ? FACT_INPUT : FACT_RELATED;
 }
 
 /* Compares the objects in `used` and those that `value` refers to, and inherits from their symptoms. */

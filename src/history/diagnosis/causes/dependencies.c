@@ -1,5 +1,6 @@
 /* Follows failing pods to what they depend on: Services in any namespace, permissions and certificates. */
 #include "history/diagnosis/causes/analysis.h"
+#include "history/diagnosis/symptoms/finders.h"
 
 /* A client notices a failure of its server within NOTICE_MS. The Endpoints may show it up to LAG_MS later than that. */
 enum { NOTICE_MS = MINUTE_MS, LAG_MS = SECOND_MS, FURTHER_HOPS = 2 };
@@ -11,6 +12,44 @@ fact_set if_unchanged(const struct analysis *a)
     return a->symptom->was_ready || !has_changed ? FACT_SUDDEN : 0;
 }
 
+/* Returns whether this symptom of a Service began in time, and concerns the subject. */
+static bool may_have_hit(const struct symptom *s, const struct symptom *outage, uint64_t good)
+{
+    bool blocks_others = outage->reason == SYMPTOM_NETWORK && outage->named != s->subject;
+    if (blocks_others && kind_has_pods(s->subject->kind)) return false;
+    if (outage->from.revision < good) return false;
+    if (outage->to.revision && outage->to.ms < s->from.ms - NOTICE_MS) return false;
+    if (outage->from.ms <= s->from.ms + LAG_MS) return true;
+    /* The symptom of a Service that has never served dates from the last change of its Endpoints. */
+    bool never_served = outage->reason == SYMPTOM_ENDPOINTS && !outage->sign;
+    return never_served && !s->pod && !s->to.revision &&
+           text_names(s->message, outage->subject->name);
+}
+
+/* Returns whether the subject went on failing after the Service had recovered. */
+static bool outlasts_outage(const struct analysis *a, const struct symptom *outage, uint64_t good)
+{
+    struct window *w = a->window;
+    const struct symptom *s = a->symptom;
+    if (!outage->to.revision) return false;
+    /* A client may have kept the address that the Service had before. */
+    if (good && !mp_same(timeline_field(w, outage->subject, good, "spec.clusterIP"),
+                         timeline_field(w, outage->subject, a->onset, "spec.clusterIP")))
+        return false;
+    bool gets_through = a->verdict.failure & (FAILURE_LOGIN | FAILURE_DENIED | FAILURE_CERTIFICATE);
+    bool may_notice_late = !gets_through && (s->to.revision || outage->to.ms > s->from.ms);
+    return outage->to.ms + (may_notice_late ? NOTICE_MS : 0) < s->from.ms + symptom_ms(w, s);
+}
+
+/* A Service that has long been down does not explain a failure of the program itself. */
+static bool did_without(const struct analysis *a, const struct symptom *outage)
+{
+    const struct symptom *s = a->symptom;
+    if (!is_container_failure(s) || !(a->verdict.failure & FAILURES_LOCAL)) return false;
+    return outage->from.ms < s->from.ms - NOTICE_MS &&
+           !text_names(a->errors, outage->subject->name);
+}
+
 void follow_service(struct analysis *a, struct timeline *service, uint64_t good, fact_set if_down)
 {
     struct window *w = a->window;
@@ -18,38 +57,27 @@ void follow_service(struct analysis *a, struct timeline *service, uint64_t good,
     symptoms_examine(a->all, service->ns);
     if (text_has(s->message, "failed calling webhook")) if_down = FACT_PROVEN;
     analysis_each_symptom(other, a) {
-        bool was_over = other->to.revision && other->to.ms < s->from.ms - NOTICE_MS;
-        bool blocks_others = other->reason == SYMPTOM_NETWORK && other->named != s->subject;
-        /* The symptom of a Service that has never served dates from the last change of its Endpoints. */
-        bool never_served = other->reason == SYMPTOM_ENDPOINTS && !other->sign && !s->pod &&
-                            !s->to.revision && text_names(s->message, service->name);
-        if (other->subject != service || other->from.revision < good || was_over ||
-            (other->from.ms > s->from.ms + LAG_MS && !never_served) ||
-            (blocks_others && kind_has_pods(s->subject->kind)))
-            continue;
-        /* A client that outlasts the outage may have kept the address that the Service had before. */
-        bool has_moved =
-            !mp_same(timeline_field(w, service, good ? good : a->onset, "spec.clusterIP"),
-                     timeline_field(w, service, a->onset, "spec.clusterIP"));
-        bool gets_through =
-            a->verdict.failure & (FAILURE_LOGIN | FAILURE_DENIED | FAILURE_CERTIFICATE);
-        int64_t grace_ms =
-            !gets_through && (s->to.revision || other->to.ms > s->from.ms) ? NOTICE_MS : 0;
-        bool has_recovered = other->to.revision && !has_moved &&
-                             other->to.ms + grace_ms < s->from.ms + symptom_ms(w, s);
-        /* A Service that has long been down does not explain a failure of the program itself. */
-        bool is_unneeded = is_container_failure(s) && a->verdict.failure & FAILURES_LOCAL &&
-                           other->from.ms < s->from.ms - NOTICE_MS &&
-                           !text_names(a->errors, service->name);
-        fact_set facts = is_unneeded || has_recovered || other->ready ? FACT_RELATED
-                         : other->reason == SYMPTOM_ENDPOINTS || !other->minor
-                             ? if_down
-                             : FACT_INPUT | (s->was_ready ? FACT_SUDDEN : 0);
+        if (other->subject != service || !may_have_hit(s, other, good)) continue;
+        fact_set facts = if_down;
+        if (other->ready || outlasts_outage(a, other, good) || did_without(a, other))
+            facts = FACT_RELATED;
+        else if (other->minor && other->reason != SYMPTOM_ENDPOINTS)
+            facts = FACT_INPUT | (s->was_ready ? FACT_SUDDEN : 0);
         const char *why =
             window_printf(w, "it depends on %s, which %s", timeline_title(w, service),
                           other->named ? "has changed in a way that affects it" : other->text);
         analysis_inherit(a, other, LINK(facts, why));
     }
+}
+
+/* `is_own` means that the failing pods themselves lost the access, and not their server. */
+static fact_set access_facts(const struct analysis *a, const struct symptom *loss, bool is_own)
+{
+    bool fits = a->verdict.failure & reason_rows[loss->reason].typical;
+    if (fits) return FACT_FITS | (loss->minor ? FACT_INPUT : FACT_NEEDED);
+    if (is_own && !loss->minor) return FACT_NEEDED;
+    fact_set connection = is_own || !loss->minor ? FACT_INPUT : FACT_SERVER;
+    return connection | (a->log.n ? FACT_UNEXPLAINED : 0);
 }
 
 /* The failing pods or their server may have lost a connection, a permission or a certificate since `good`. */
@@ -58,28 +86,18 @@ static void follow_access(struct analysis *a, struct timeline *workload, struct 
     struct window *w = a->window;
     const struct symptom *s = a->symptom;
     bool is_own = workload == s->subject;
-    analysis_each_symptom(other, a) {
-        enum failure_class typical = reason_rows[other->reason].typical;
-        if (!typical ||
-            (other->subject != workload && !timelines_have(&other->affected, workload)) ||
-            (good.worked && other->from.ms < good.ready.ms) ||
-            (is_own && other->subject->kind == kind_service) ||
-            !symptom_overlaps(other, s->from, s->from))
-            continue;
-        bool fits = a->verdict.failure & typical;
-        fact_set facts = fits                                     ? FACT_FITS
-                         : a->log.n && !(is_own && !other->minor) ? FACT_UNEXPLAINED
-                                                                  : 0;
-        facts |= !other->minor && (is_own || fits) ? FACT_NEEDED
-                 : is_own || fits || !other->minor ? FACT_INPUT
-                                                   : FACT_SERVER;
-        struct suspect link =
-            LINK(facts | if_unchanged(a),
-                 window_printf(w, "%s %s%s%s", timeline_title(w, other->subject), other->text,
-                               other->named ? " " : "",
-                               other->named ? timeline_title(w, other->named) : ""));
-        timelines_add(&link.via, other->named);
-        analysis_inherit(a, other, link);
+    analysis_each_symptom(loss, a) {
+        if (!reason_rows[loss->reason].typical) continue;
+        if (loss->subject != workload && !timelines_have(&loss->affected, workload)) continue;
+        /* follow_service covers the Services that the failing pods can no longer reach. */
+        if (is_own && loss->subject->kind == kind_service) continue;
+        if (good.worked && loss->from.ms < good.ready.ms) continue;
+        if (!symptom_overlaps(loss, s->from, s->from)) continue;
+        const char *why = window_printf(w, "%s %s", timeline_title(w, loss->subject), loss->text);
+        if (loss->named) why = window_printf(w, "%s %s", why, timeline_title(w, loss->named));
+        struct suspect link = LINK(access_facts(a, loss, is_own) | if_unchanged(a), why);
+        timelines_add(&link.via, loss->named);
+        analysis_inherit(a, loss, link);
     }
 }
 

@@ -90,34 +90,44 @@ static const struct field_row pod_rows[] = {
      .use = FACT_USED},
     {.phrases = "", .may = FAILURES_ALL, .use = FACT_USED}};
 
+/* A short value counts only in quotes, and a URL as a whole. */
+static bool value_is_named(struct str value, struct str text)
+{
+    if (value.n >= WORD_MIN)
+        return value.n < WORD_MAX && text_has(value, "://") && text_names(text, value);
+    if (!value.n || text_has(value, "|")) return false;
+    mem_auto char *quoted = mem_printf("'%.*s'|\"%.*s\"", STR_ARGS(value), STR_ARGS(value));
+    return text_has(text, quoted);
+}
+
+/* An address is no number, because it is distinctive. */
+static bool is_number(struct str word)
+{
+    if (text_has(word, "-|_") || word.n >= strlen("1.2.3.4")) return false;
+    return isdigit((unsigned char)word.p[0]) && isdigit((unsigned char)word.p[word.n - 1]);
+}
+
+static bool word_is_named(const struct changed_field *f, struct str word, struct str text)
+{
+    static const char common[] =
+        "true|false|error|warn|info|http|https|server|upstream|client|host";
+    if (word.n < WORD_MIN || word.n > WORD_MAX || words_have_phrase(word, common)) return false;
+    if (f->change && str_eq(word, f->change->of->name)) return false;
+    if (is_number(word)) return !f->ignores_numbers && text_has_number(text, word);
+    if (text_names(text, word)) return true;
+    /* An error may name a flag without its dashes. */
+    return str_starts(word, "--") && text_has_phrase(text, "flag|option|argument") &&
+           text_names(text, text_after(word, "--"));
+}
+
 bool field_is_named(const struct changed_field *f, struct str text)
 {
-    /* A short value counts only in quotes, and a secret one, which has no words, never does. */
-    mem_auto char *quoted =
-        f->words.n && f->after.type == MP_STR && f->after.s.n && f->after.s.n < WORD_MIN
-            ? mem_printf("'%.*s'|\"%.*s\"", STR_ARGS(f->after.s), STR_ARGS(f->after.s))
-            : NULL;
-    if (quoted && !text_has(f->after.s, "|") && text_has(text, quoted)) return true;
-    if (f->words.n && mp_str(f->after).n < WORD_MAX && text_has(mp_str(f->after), "://") &&
-        text_names(text, f->after.s))
-        return true;
-    for (struct str rest = f->words, word; text_next_word(&rest, "-_.", &word);) {
-        if (word.n < WORD_MIN || word.n > WORD_MAX ||
-            (f->change && str_eq(word, f->change->of->name)) ||
-            words_have_phrase(word,
-                              "true|false|error|warn|info|http|https|server|upstream|client|host"))
-            continue;
-        /* An error may name a flag without its dashes. */
-        bool is_flag = str_starts(word, "--") && text_has_phrase(text, "flag|option|argument");
-        bool is_number = !text_has(word, "-|_") && isdigit((unsigned char)word.p[0]) &&
-                         isdigit((unsigned char)word.p[word.n - 1]) && word.n < strlen("1.2.3.4");
-        if (is_number
-                ? !f->ignores_numbers && text_has_number(text, word)
-                : text_names(text, word) || (is_flag && text_names(text, text_after(word, "--"))))
-            return true;
-    }
-    return f->key.n >= WORD_MIN && !str_is(f->key, "name") && !str_is(f->key, "value") &&
-           text_names(text, f->key);
+    /* A secret value has no words, and is never matched. */
+    if (f->words.n && value_is_named(mp_str(f->after), text)) return true;
+    for (struct str rest = f->words, word; text_next_word(&rest, "-_.", &word);)
+        if (word_is_named(f, word, text)) return true;
+    if (f->key.n < WORD_MIN || str_is(f->key, "name") || str_is(f->key, "value")) return false;
+    return text_names(text, f->key);
 }
 
 bool names_member(struct str text, struct mp value)
@@ -145,53 +155,112 @@ static unsigned failure_of(const struct analysis *a)
                : FAILURE_UNKNOWN;
 }
 
+/* One field beside the failure that it may have caused. */
+struct field_case {
+    const struct analysis *analysis;
+    struct changed_field field; /* It has no key if that is the name of a file. */
+    struct field_row row;
+    bool is_own;    /* The field reaches the failing pods, as opposed to one of their servers. */
+    bool is_unused; /* Nothing shows that the program reads it. */
+    bool reads_log; /* The client may see the object, so that its log may be matched against it. */
+    fact_set used;  /* This is FACT_USED if the failure came as soon as the pods had the field. */
+    unsigned class;
+    struct str errors;
+    struct str names; /* These names of objects are in many messages, and allude to nothing. */
+};
+
+/* Returns whether the failure is of a class that is typical of such a field. */
+static bool field_fits(const struct field_case *x)
+{
+    if (!x->is_own) return x->class & x->row.fits_clients;
+    unsigned typical = x->row.fits;
+    /* Nearly any new setting sounds like a size, and a program that worked for a while may have got new input. */
+    if (x->is_unused && !x->row.is_marker) typical &= ~(unsigned)FAILURES_OF_LOAD;
+    if (!x->used) typical &= ~(unsigned)FAILURE_BUG;
+    return x->class & typical;
+}
+
+/* Returns whether the errors have all words of a setting's name, as "pool size too small" has of POOL_SIZE. */
+static bool setting_is_paraphrased(const struct field_case *x)
+{
+    if (x->row.phrases || x->row.is_marker || x->class & ~x->row.may) return false;
+    return text_alludes(x->errors, x->field.key, x->names) == ALLUDES_FULLY;
+}
+
+static bool routine_lines_mention(const struct field_case *x)
+{
+    struct str log = x->analysis->log;
+    if (!x->reads_log || !x->is_own) return false;
+    return field_is_named(&x->field, log) || text_alludes(log, x->field.key, x->names);
+}
+
+/* Adds what speaks against a field that the failure neither names nor is typical of. */
+static fact_set add_doubts(const struct field_case *x, fact_set facts, bool alludes)
+{
+    bool is_setting = !x->row.phrases;
+    if (x->is_unused && !(facts & FACT_MENTIONED)) facts |= FACT_UNUSED;
+    if (x->class & (x->is_own ? ~x->row.may : FAILURES_OF_START)) {
+        facts |= FACT_UNRELATED;
+        if (is_setting) facts &= ~x->used;
+    }
+    if (!x->is_own) return facts | (alludes ? FACT_POSSIBLE : FACT_DIFFERS);
+    if (!x->analysis->log.n && !x->class) return facts | FACT_DIFFERS;
+    /* Another program explains a failure of the program itself. Any of its settings may, but need not. */
+    if (!is_setting && x->class & x->row.may & FAILURES_LOCAL) {
+        unsigned of_traffic = x->used ? FAILURE_DISK : FAILURES_OF_LOAD;
+        return x->class & of_traffic ? FACT_POSSIBLE : FACT_DIFFERS;
+    }
+    unsigned of_any_setting = x->is_unused ? FAILURE_BUG : FAILURE_SETTING | FAILURE_BUG;
+    return facts | (x->class & of_any_setting ? FACT_POSSIBLE : FACT_UNEXPLAINED);
+}
+
+static fact_set weigh_field(const struct field_case *x, struct str file)
+{
+    const struct changed_field *f = &x->field;
+    if (field_is_named(f, x->errors)) {
+        bool is_late_and_unused = x->is_own && !x->used && x->is_unused;
+        return FACT_NAMED | x->used | (is_late_and_unused ? FACT_POSSIBLE : 0);
+    }
+    /* A file has many settings, so its name alone proves less. */
+    if (x->is_own && text_names(x->errors, file)) return FACT_MENTIONED | FACT_FITS | x->used;
+    fact_set facts = x->row.use & x->used;
+    bool alludes =
+        text_alludes(x->errors, f->key, x->names) || text_alludes(x->errors, f->words, x->names);
+    if (alludes || routine_lines_mention(x)) facts |= FACT_MENTIONED;
+    if (field_fits(x) || setting_is_paraphrased(x)) return facts | FACT_FITS;
+    if (alludes && x->is_own && !x->is_unused && x->class & x->row.may) return facts;
+    return add_doubts(x, facts, alludes);
+}
+
 static fact_set field_facts(const struct comparison *c, struct changed_field f,
                             struct field_row row)
 {
     const struct analysis *a = c->analysis;
     const struct timeline *t = f.change ? f.change->of : NULL;
-    bool is_own = c->link.facts & FACT_INPUT, reads_log = t && analysis_may_see(a, t);
-    unsigned class = is_own ? failure_of(a) : a->verdict.failure;
-    struct str said = a->symptom->message, key = f.key;
+    struct field_case x = {a,
+                           f,
+                           row,
+                           .is_own = c->link.facts & FACT_INPUT,
+                           .is_unused = row.use == FACT_UNUSED,
+                           .reads_log = t && analysis_may_see(a, t)};
+    if (x.is_own && !(c->link.facts & FACT_LATE)) x.used = FACT_USED;
+    x.class = x.is_own ? failure_of(a) : a->verdict.failure;
+
+    struct str said = a->symptom->message, file = {0};
     if (str_starts(said, "container ")) said = text_after(said, ": ");
-    mem_auto char *both = mem_printf("%.*s\n%s", STR_ARGS(said), reads_log ? a->errors.p : "");
-    struct str errors = str_of(both);
-    fact_set used = is_own && !(c->link.facts & FACT_LATE) ? FACT_USED : 0, facts = row.use & used;
-    /* A file has many settings, so its name alone proves less. */
-    if (text_has(key, ".")) f.key = (struct str){0};
-    /* The errors of servers are full of ports and status codes. */
-    f.ignores_numbers = class & FAILURES_REMOTE &&
-                        (row.use == FACT_UNUSED || class == FAILURE_SERVER || !(class & row.may));
-    if (field_is_named(&f, errors))
-        return used | FACT_NAMED | (is_own && !used && row.use == FACT_UNUSED ? FACT_POSSIBLE : 0);
-    if (is_own && !f.key.n && text_names(errors, key))
-        return facts | FACT_MENTIONED | FACT_FITS | used;
-    /* Nearly any new setting sounds like a size, and a program that worked for a while may have got new input. */
-    if (row.use == FACT_UNUSED && !row.is_marker) row.fits &= ~(unsigned)FAILURES_OF_LOAD;
-    if (!used) row.fits &= ~(unsigned)FAILURE_BUG;
-    if (class & (is_own ? row.fits : row.fits_clients)) facts |= FACT_FITS;
+    mem_auto char *errors = mem_printf("%.*s\n%s", STR_ARGS(said), x.reads_log ? a->errors.p : "");
     mem_auto char *names = mem_printf("%.*s %.*s", STR_ARGS(a->symptom->subject->name),
-                                      STR_ARGS(t && !is_own ? t->name : STR("")));
-    enum allusion of_key = text_alludes(errors, f.key, str_of(names));
-    bool alludes = of_key || text_alludes(errors, f.words, str_of(names));
-    if (of_key == ALLUDES_FULLY && !row.phrases && !(class & ~row.may) && !row.is_marker)
-        facts |= FACT_FITS;
-    if (alludes || (reads_log && is_own &&
-                    (field_is_named(&f, a->log) || text_alludes(a->log, f.key, str_of(names)))))
-        facts |= FACT_MENTIONED;
-    if (facts & FACT_FITS || (is_own && alludes && class & row.may && row.use != FACT_UNUSED))
-        return facts;
-    if (class & (is_own ? ~row.may : FAILURES_OF_START))
-        facts = (row.phrases ? facts : facts & ~used) | FACT_UNRELATED;
-    if (row.use == FACT_UNUSED && !(facts & FACT_MENTIONED)) facts |= FACT_UNUSED;
-    if (!is_own) return facts | (alludes ? FACT_POSSIBLE : FACT_DIFFERS);
-    if (!a->log.n && !class) return facts | FACT_DIFFERS;
-    /* Another program explains a failure of the program itself. Any of its settings may, but need not. */
-    if (row.phrases && class & row.may & FAILURES_LOCAL)
-        return class & (used ? FAILURE_DISK : FAILURES_OF_LOAD) ? FACT_POSSIBLE : FACT_DIFFERS;
-    return facts | (class & (row.use == FACT_UNUSED ? FAILURE_BUG : FAILURE_SETTING | FAILURE_BUG)
-                        ? FACT_POSSIBLE
-                        : FACT_UNEXPLAINED);
+                                      STR_ARGS(t && !x.is_own ? t->name : STR("")));
+    x.errors = str_of(errors);
+    x.names = str_of(names);
+    if (text_has(f.key, ".")) {
+        file = f.key;
+        x.field.key = (struct str){0};
+    }
+    /* The errors of servers are full of ports and status codes. */
+    if (x.class & FAILURES_REMOTE)
+        x.field.ignores_numbers = x.is_unused || x.class == FAILURE_SERVER || !(x.class & row.may);
+    return weigh_field(&x, file);
 }
 
 /* A hash has letters, whereas a long decimal number is usually a size. */
@@ -250,32 +319,44 @@ static bool lowers_limit(const struct changed_field *f, const char *resource)
     return amounts[1] < amounts[0] && !text_has(f->path, ".requests");
 }
 
+static bool is_too_slow(const struct analysis *a)
+{
+    return a->verdict.failure == FAILURE_TIMEOUT ||
+           text_has_phrase(a->symptom->message, "timeout|timed out|deadline");
+}
+
 /* The node enforces limits and probes itself, so its own message tells whether they matter. */
-static fact_set enforced_facts(const struct analysis *a, const struct changed_field *f,
-                               struct str path)
+static fact_set limit_facts(const struct analysis *a, const struct changed_field *f)
+{
+    enum failure_class class = a->verdict.failure;
+    if (class == FAILURE_MEMORY && lowers_limit(f, "memory")) return FACT_NAMED;
+    if (class == FAILURE_DISK && lowers_limit(f, "ephemeral-storage")) return FACT_NAMED;
+    if (lowers_limit(f, "cpu") && (is_too_slow(a) || a->symptom->killed))
+        return class ? FACT_UNEXPLAINED : FACT_FITS;
+    if (!lowers_limit(f, "cpu") && !lowers_limit(f, "memory")) return 0;
+    return FACT_RELATED | (class ? FACT_UNRELATED : 0);
+}
+
+/* Returns the probes that may have produced this message. A startup probe holds back the others. */
+static const char *failing_probes(struct str message)
+{
+    if (str_starts(message, "Liveness")) return "livenessProbe|startupProbe";
+    if (str_starts(message, "Startup")) return "startupProbe";
+    return message.n ? "readinessProbe" : "readinessProbe|startupProbe";
+}
+
+static fact_set probe_facts(const struct analysis *a, const struct changed_field *f)
 {
     const struct symptom *s = a->symptom;
-    enum failure_class class = a->verdict.failure;
-    bool is_slow =
-        class == FAILURE_TIMEOUT || text_has_phrase(s->message, "timeout|timed out|deadline");
-    if ((class == FAILURE_MEMORY && lowers_limit(f, "memory")) ||
-        (class == FAILURE_DISK && lowers_limit(f, "ephemeral-storage")))
-        return FACT_NAMED;
-    if (lowers_limit(f, "cpu") && (is_slow || s->killed))
-        return class ? FACT_UNEXPLAINED : FACT_FITS;
-    if (lowers_limit(f, "cpu") || lowers_limit(f, "memory"))
-        return FACT_RELATED | (class ? FACT_UNRELATED : 0);
-    const char *failing = str_starts(s->message, "Liveness")  ? "liveness|startup"
-                          : str_starts(s->message, "Startup") ? "startup"
-                          : s->message.n                      ? "readiness"
-                                                              : "readiness|startup";
-    if (s->reason != SYMPTOM_PROBE || !text_has(path, failing)) return 0;
-    if (s->was_ready && !s->killed && !text_has(path, "timeout")) return FACT_LATE;
-    if (!text_has(path, "Seconds|Threshold")) return FACT_NAMED;
-    bool tightens = mp_i64(f->after, 0) < mp_i64(f->before, 0) &&
-                    (s->killed || (is_slow && text_has(path, "timeout")));
-    return tightens || (text_has(path, "initialDelay") && !s->message.n) ? FACT_USED | FACT_FITS
-                                                                         : FACT_RELATED;
+    bool is_timeout = path_has(f->path, "timeoutSeconds");
+    if (s->reason != SYMPTOM_PROBE || !path_has(f->path, failing_probes(s->message))) return 0;
+    if (s->was_ready && !s->killed && !is_timeout) return FACT_LATE;
+    if (!text_has(key_of_path(f->path), "Seconds|Threshold")) return FACT_NAMED;
+    bool is_lower = mp_i64(f->after, 0) < mp_i64(f->before, 0);
+    if (is_lower && (s->killed || (is_timeout && is_too_slow(a)))) return FACT_USED | FACT_FITS;
+    /* Without a message, the probe has not even run yet. */
+    if (!s->message.n && path_has(f->path, "initialDelaySeconds")) return FACT_USED | FACT_FITS;
+    return FACT_RELATED;
 }
 
 /* Relates a field to pods whose containers have not started. `is_known` means that a row of pod_rows has it. */
@@ -305,9 +386,9 @@ fact_set pod_field_facts(const struct comparison *c, const struct changed_field 
     struct str path = buf_str(&fields);
     while (*row->phrases && !text_has_phrase(path, row->phrases)) row++;
     if (is_own && s->pod && !is_container_failure(s)) return start_facts(s, f, path, *row->phrases);
-    if (text_has(path, ".resources|Probe"))
-        return is_own ? enforced_facts(c->analysis, f, path) : 0;
-    if (text_has(path, ".ports") && !is_own)
+    if (path_has(path, "resources")) return is_own ? limit_facts(c->analysis, f) : 0;
+    if (text_has(path, "Probe")) return is_own ? probe_facts(c->analysis, f) : 0;
+    if (path_has(path, "ports") && !is_own)
         return setting_facts(c, f, f->only_adds ? FACT_UNUSED : 0);
     if (!row->may)
         return s->reason == SYMPTOM_PROBE && field_is_named(f, s->message) ? FACT_NAMED : 0;

@@ -36,33 +36,49 @@ static fact_set use_of(const struct pod_inputs *p, bool is_mentioned, bool is_ne
     return is_mentioned ? FACT_USED : is_new || p->is_script ? FACT_UNUSED : 0;
 }
 
+/* Returns whether the field, of `source` or else of the pod, gives the variable `v`. `other` is the same variable in
+ * the other pod, or NULL. */
+static bool field_sets_variable(const struct changed_field *f, const struct timeline *source,
+                                const struct pod_variable *v, const struct pod_variable *other)
+{
+    if (source) return v->source == source && (!f->key.n || str_eq(f->key, v->key));
+    if (text_has(f->path, ".env[")) return str_eq(f->key, v->name);
+    /* A whole list has changed, which decides where a variable comes from and what it can refer to. */
+    if (path_has(f->path, "envFrom") != v->is_imported) return false;
+    return !other || other->source != v->source || other->unexpanded < v->unexpanded;
+}
+
+static fact_set variable_facts(const struct comparison *c, struct changed_field f,
+                               const struct variable_difference *d, const struct pod_variable *v)
+{
+    const struct pod_inputs *p = c->ctx;
+    bool has_both = d->before && d->after;
+    f.is_addition = !d->before;
+    /* A failure may name the variable, or the key that it used to come from. */
+    bool is_former = has_both && v == d->before;
+    if (!is_former && (!v->is_imported || analysis_may_see(c->analysis, v->source)))
+        f.key = d->name;
+    /* A variable that two sources provide is one that the program reads. */
+    bool is_used =
+        text_names(p->text, d->name) || (has_both && d->before->source != d->after->source);
+    return setting_facts(c, &f, use_of(p, is_used, f.is_addition));
+}
+
 /* Examines the variables whose effective values a field of `source`, or of the pod if that is NULL, changed. */
 static fact_set examine_variables(const struct comparison *c, const struct changed_field *f,
                                   const struct timeline *source)
 {
     const struct pod_inputs *p = c->ctx;
     fact_set best = 0;
-    for (const struct variable_difference *d = p->variables; d; d = d->next)
-        for (int side = 0; side < 2 && !window_is_late(c->analysis->window, 0); side++) {
-            const struct pod_variable *v = side ? d->after : d->before,
-                                      *other = side ? d->before : d->after;
-            if (!v ||
-                !(source ? v->source == source && (!f->key.n || str_eq(f->key, v->key))
-                  : text_has(f->path, ".env[") ? str_eq(f->key, d->name)
-                                               : text_has(f->path, ".envFrom") == v->is_imported &&
-                                                     (!other || other->source != v->source ||
-                                                      other->unexpanded < v->unexpanded)))
-                continue;
-            struct changed_field variable = *f;
-            variable.is_addition = !d->before;
-            /* A failure may name the variable or the key that it comes from. */
-            if ((side || !other) && (!v->is_imported || analysis_may_see(c->analysis, v->source)))
-                variable.key = d->name;
-            /* A variable that two sources provide is one that the program reads. */
-            bool is_used = text_names(p->text, d->name) || (other && other->source != v->source);
-            fact_set facts = setting_facts(c, &variable, use_of(p, is_used, !d->before));
+    for (const struct variable_difference *d = p->variables; d; d = d->next) {
+        const struct pod_variable *sides[] = {d->before, d->after};
+        if (window_is_late(c->analysis->window, 0)) break;
+        for (int i = 0; i < 2; i++) {
+            if (!sides[i] || !field_sets_variable(f, source, sides[i], sides[!i])) continue;
+            fact_set facts = variable_facts(c, *f, d, sides[i]);
             if (!best || judge_points(facts) > judge_points(best)) best = facts;
         }
+    }
     return best;
 }
 
@@ -75,74 +91,96 @@ static struct str container_digest(const struct object *pod, struct str containe
     return (struct str){0};
 }
 
+/* A label or annotation reaches a container only through the downward API. */
+static bool is_passed_down(const struct pod_inputs *p, struct str key)
+{
+    mem_auto char *references = mem_printf("metadata.labels['%.*s']|metadata.annotations['%.*s']",
+                                           STR_ARGS(key), STR_ARGS(key));
+    return value_has_member(mp_get(p->pod, "spec"), "fieldPath", references);
+}
+
+static bool has_same_digest(const struct pod_inputs *p, struct str container)
+{
+    struct str digest = container_digest(p->good, container);
+    return digest.n && str_eq(digest, container_digest(p->failing, container));
+}
+
+/* Examines a field of pods whose containers have started, but fail. */
+static fact_set examine_running_pod(const struct comparison *c, const struct changed_field *f)
+{
+    const struct pod_inputs *p = c->ctx;
+    const struct analysis *a = c->analysis;
+    bool has_moved = p->good && p->good->node != p->failing->node;
+    if (has_moved && path_has(f->path, "nodeSelector|affinity|tolerations"))
+        return FACT_UNEXPLAINED;
+    fact_set facts = pod_field_facts(c, f);
+    /* Another container of the pod reaches the failing one mainly through the ports that they share. */
+    bool is_beside = path_has(f->path, "spec.containers") && path_container(f->path).n &&
+                     !str_eq(path_container(f->path), a->symptom->container);
+    if (!facts || !is_beside || !(a->verdict.failure & ~FAILURE_PORT)) return facts;
+    return (facts & ~(fact_set)FACT_USED) | FACT_POSSIBLE;
+}
+
 static fact_set examine_pod_field(const struct comparison *c, const struct changed_field *f)
 {
     const struct pod_inputs *p = c->ctx;
     bool runs = !p->failing || is_container_failure(c->analysis->symptom);
-    if (text_has(f->path, "metadata.")) {
-        /* A label or annotation reaches a container only through the downward API. */
-        mem_auto char *references =
-            mem_printf("metadata.labels['%.*s']|metadata.annotations['%.*s']", STR_ARGS(f->key),
-                       STR_ARGS(f->key));
-        return runs && f->change &&
-                       value_has_member(mp_get(p->pod, "spec"), "fieldPath", references)
-                   ? setting_facts(c, f, FACT_USED)
-                   : 0;
+    if (path_has(f->path, "metadata"))
+        return runs && f->change && is_passed_down(p, f->key) ? setting_facts(c, f, FACT_USED) : 0;
+    if (runs && path_has(f->path, "env|envFrom")) {
+        if (p->good) return examine_variables(c, f, NULL);
+        bool is_mentioned = field_is_named(&(struct changed_field){.key = f->key}, p->text);
+        return setting_facts(c, f, use_of(p, is_mentioned, f->is_addition));
     }
-    if (runs && text_has(f->path, "].env"))
-        return p->good
-                   ? examine_variables(c, f, NULL)
-                   : setting_facts(
-                         c, f,
-                         use_of(p, field_is_named(&(struct changed_field){.key = f->key}, p->text),
-                                f->is_addition));
-    struct str container = path_container(f->path);
-    struct str digest = container_digest(p->good, container);
-    if (text_has(f->path, "kube-api-access") ||
-        (str_ends(f->path, "].image") && digest.n &&
-         str_eq(digest, container_digest(p->failing, container))))
-        return 0;
-    if (runs && p->failing && p->good && p->good->node != p->failing->node &&
-        text_has(f->path, ".nodeSelector|.affinity|.tolerations"))
-        return FACT_UNEXPLAINED;
-    bool is_beside = runs && p->failing && text_has(f->path, "spec.containers[") &&
-                     !str_eq(container, c->analysis->symptom->container);
-    fact_set facts = pod_field_facts(c, f);
-    return is_beside && facts && c->analysis->verdict.failure & ~FAILURE_PORT
-               ? (facts & ~(fact_set)FACT_USED) | FACT_POSSIBLE
-               : facts;
+    /* The volume for the token has a random name. */
+    if (text_has(f->path, "kube-api-access")) return 0;
+    if (str_ends(f->path, "].image") && has_same_digest(p, path_container(f->path))) return 0;
+    return runs && p->failing ? examine_running_pod(c, f) : pod_field_facts(c, f);
+}
+
+/* Many more pods can exhaust what they share, and far fewer can lack the capacity or a quorum. */
+static fact_set examine_size(const struct comparison *c, const struct changed_field *f)
+{
+    const struct pod_inputs *p = c->ctx;
+    const struct analysis *a = c->analysis;
+    int64_t was = object_wanted_pods(f->change->before), is = object_wanted_pods(f->change->after);
+    bool is_overloaded = a->verdict.failure & (FAILURE_SERVER | FAILURE_EXHAUSTED);
+    bool overloads = is_overloaded && is >= 2 * was && !(c->link.facts & FACT_SERVER);
+    if (p->failing && !p->good) return 0;
+    if (overloads && is_large_scale_up(f->change)) return FACT_FITS;
+    bool is_drastic = overloads || is_large_scale_up(f->change) || 2 * is < was;
+    if (!p->failing) return is_drastic || 2 * is == was || !was ? FACT_DIFFERS : 0;
+    if (!is_drastic) return 0;
+    return a->log.n ? FACT_UNEXPLAINED : FACT_DIFFERS;
+}
+
+/* Returns whether a pod from before the change had the symptom at about the same time. */
+static bool older_pod_fails_too(const struct symptom *s, const struct object_change *c)
+{
+    for (const struct symptom *o = s; o; o = o->others)
+        if (o->pod && o->pod->id->created_revision < c->event->revision &&
+            o->from.ms - s->from.ms < MINUTE_MS)
+            return true;
+    return false;
 }
 
 static fact_set examine_template(const struct comparison *c, const struct changed_field *f)
 {
     struct pod_inputs *p = c->ctx;
-    const struct analysis *a = c->analysis;
     bool is_pod = f->change->of->kind == kind_pod;
-    struct str path = is_pod && f->path.p[0] != '(' ? f->path : text_after(f->path, ".template.");
     if (str_is(f->path, "(reordered)")) return examine_variables(c, f, NULL);
+    struct str path = is_pod && f->path.p[0] != '(' ? f->path : text_after(f->path, ".template.");
     if (!path.n) {
-        /* Many more pods can exhaust what they share, and far fewer can lack the capacity or a quorum. */
-        int64_t was = object_wanted_pods(f->change->before),
-                is = object_wanted_pods(f->change->after);
-        bool overloads = a->verdict.failure & (FAILURE_SERVER | FAILURE_EXHAUSTED) &&
-                         is >= 2 * was && !(c->link.facts & FACT_SERVER);
-        bool resizes = text_has(f->path, "spec.replicas|parallelism") &&
-                       (overloads || is_large_scale_up(f->change) ||
-                        (p->failing ? 2 * is < was : 2 * is <= was || !was));
-        bool starts = !p->failing && text_has(f->path, "(created)|spec.suspend|spec.schedule");
-        if ((!resizes && !starts) || (p->failing && !p->good)) return 0;
-        return overloads && is_large_scale_up(f->change) ? FACT_FITS
-               : p->failing && a->log.n                  ? FACT_UNEXPLAINED
-                                                         : FACT_DIFFERS;
+        if (path_has(f->path, "spec.replicas|parallelism")) return examine_size(c, f);
+        bool starts =
+            str_is(f->path, "(created)") || path_has(f->path, "spec.suspend|spec.schedule");
+        return starts && !p->failing ? FACT_DIFFERS : 0;
     }
     if (p->good && !is_pod && !paths_overlap(buf_str(&p->differing), path)) return 0;
     if (p->good) buf_printf(&p->explained, "%.*s\n", STR_ARGS(path));
     fact_set facts = examine_pod_field(c, f);
-    for (const struct symptom *o = a->symptom; o && facts && p->failing && !is_pod; o = o->others)
-        if (o->pod && o->pod->id->created_revision < f->change->event->revision &&
-            o->from.ms - a->symptom->from.ms < MINUTE_MS)
-            facts |= FACT_CLEARED;
-    return facts;
+    if (!facts || !p->failing || is_pod) return facts;
+    return facts | (older_pod_fails_too(c->analysis->symptom, f->change) ? FACT_CLEARED : 0);
 }
 
 /* The context is the text of the mutating webhooks and policies, which may select namespaces by their labels. */
@@ -207,39 +245,51 @@ static void see_admitted_field(void *ctx, const struct difference *d)
         compare_versions(&c, mutators.items[i], examine_mutator);
 }
 
-static fact_set examine_config(const struct comparison *c, const struct changed_field *f)
+static bool is_pull_secret(struct mp pod, const struct timeline *t)
+{
+    return t->kind == kind_secret &&
+           value_has_member(mp_path(pod, "spec.imagePullSecrets"), "name", t->name.p);
+}
+
+/* Examines a key of a ConfigMap or Secret, or all of it if the field has no key. `appears` is as in examine_config. */
+static fact_set examine_key(const struct comparison *c, const struct changed_field *f, bool appears)
 {
     const struct pod_inputs *p = c->ctx;
     const struct symptom *s = c->analysis->symptom;
     const struct past_event *e = f->change->event;
-    const struct timeline *t = f->change->of;
+    struct key_use use = pod_key_use(p->pod, p->text, f->change->of, f->key);
+    bool came_after_start = e->revision > p->started;
+    /* A running container does not see changed variables, and it sees a changed file within MOUNT_MS. */
+    if (!use.live && (!use.at_start || came_after_start)) return 0;
+    fact_set facts;
+    if (p->good && !use.as_file && is_container_failure(s)) {
+        facts = examine_variables(c, f, f->change->of);
+    } else {
+        bool is_mentioned = use.mentioned || (!f->key.n && !appears);
+        facts = setting_facts(c, f, use_of(p, is_mentioned, f->is_addition));
+    }
+    if (!facts || !came_after_start || s->from.ms - e->time_ms <= MOUNT_MS) return facts;
+    return facts | FACT_LATE | (facts & FACT_NAMED ? 0 : FACT_UNEXPLAINED);
+}
+
+static fact_set examine_config(const struct comparison *c, const struct changed_field *f)
+{
+    const struct pod_inputs *p = c->ctx;
+    const struct symptom *s = c->analysis->symptom;
     struct changed_field field = *f;
     struct timelines had = {0};
     pod_add_configs(c->analysis->window, object_root(p->good), p->ns, &had);
+    bool was_used = timelines_have(&had, f->change->of);
     /* An optional ConfigMap or Secret may not have existed when the working pod started. */
-    bool appears =
-        str_is(f->path, "(created)") && is_container_failure(s) && timelines_have(&had, t);
-    if ((!appears && !text_has(f->path, "data|Data|(deleted)")) || str_starts(f->path, "metadata"))
-        return 0;
-    if (p->failing && s->reason == SYMPTOM_IMAGE) {
-        mp_path_each(it, p->pod, "spec.imagePullSecrets")
-            if (t->kind == kind_secret && str_eq(value_str(it.value, "name"), t->name))
-                return FACT_FITS;
-        return 0;
-    }
+    bool appears = str_is(f->path, "(created)") && is_container_failure(s) && was_used;
+    bool is_data = str_starts(f->path, "data") || str_starts(f->path, "binaryData");
+    if (!appears && !is_data && !str_is(f->path, "(deleted)")) return 0;
+    if (p->failing && s->reason == SYMPTOM_IMAGE)
+        return is_pull_secret(p->pod, f->change->of) ? FACT_FITS : 0;
     if (str_is(f->path, "data")) field.key = (struct str){0};
-    struct key_use use = pod_key_use(p->pod, p->text, t, field.key);
-    /* A running container does not see changed variables, and it sees a changed file within MOUNT_MS. */
-    if (!use.live && (!use.at_start || e->revision > p->started)) return 0;
-    fact_set facts =
-        p->good && !use.as_file && is_container_failure(s)
-            ? examine_variables(c, &field, t)
-            : setting_facts(c, &field,
-                            use_of(p, use.mentioned || (!field.key.n && !appears), f->is_addition));
-    if (facts && e->revision > p->started && s->from.ms - e->time_ms > MOUNT_MS)
-        facts |= FACT_LATE | (facts & FACT_NAMED ? 0 : FACT_UNEXPLAINED);
+    fact_set facts = examine_key(c, &field, appears);
     /* If the working pod did not have this object at all, the change that added it comes first. */
-    return facts && p->good && !timelines_have(&had, t) ? facts | FACT_RELATED : facts;
+    return facts && p->good && !was_used ? facts | FACT_RELATED : facts;
 }
 
 static void compare_configs(struct comparison c, uint64_t good)
@@ -359,28 +409,35 @@ static void compare_with(struct analysis *a, struct pod_run good, struct suspect
     buf_free(&p.explained);
 }
 
-/* Compares a pod that failed after it had been ready with an earlier one that lasted. */
-static void compare_late(struct analysis *a, const struct late_failure *f)
+/* Returns what speaks against the version of a pod that failed only after it had been ready. */
+static fact_set late_facts(const struct symptom *s, const struct late_failure *f)
 {
     /* One failure, or two, within these fractions of the earlier version's time without any are hardly chance. */
     enum { UNLIKELY = 20, UNLIKELY_TWICE = 4 };
+    int64_t by_chance_ms = f->baseline.ms / (f->repeats ? UNLIKELY_TWICE : UNLIKELY);
+    if (f->after_ms >= MOUNT_MS && f->after_ms >= by_chance_ms) {
+        /* A lower limit, a leak or a stricter probe may strike long after the pod started. */
+        bool builds_up = s->reason == SYMPTOM_MEMORY || s->killed || f->repeats;
+        return builds_up ? FACT_LATE : FACT_CLEARED;
+    }
+    bool got_signal = s->reason == SYMPTOM_CRASH && text_has(s->message, "code 137|code 143");
+    bool crashes = f->exited && f->after_ms < MOUNT_MS && !got_signal;
+    return !f->varies && (f->repeats || crashes) ? 0 : FACT_LATE;
+}
+
+/* Compares a pod that failed after it had been ready with an earlier one that lasted. */
+static void compare_late(struct analysis *a, const struct late_failure *f)
+{
     struct window *w = a->window;
-    const struct symptom *s = a->symptom;
-    bool is_soon = f->after_ms < MOUNT_MS ||
-                   f->after_ms < f->baseline.ms / (f->repeats ? UNLIKELY_TWICE : UNLIKELY);
-    bool crashes = f->exited && f->after_ms < MOUNT_MS &&
-                   (s->reason != SYMPTOM_CRASH || !text_has(s->message, "code 137|code 143"));
-    /* A lower limit, a leak or a stricter probe may strike long after the pod started. */
-    bool builds_up = s->reason == SYMPTOM_MEMORY || s->killed || f->repeats;
-    fact_set facts = is_soon && !f->varies && (f->repeats || crashes) ? 0
-                     : is_soon || builds_up                           ? FACT_LATE
-                                                                      : FACT_CLEARED;
-    bool has_worked = pod_has_readiness_probe(s->pod) && !f->repeats;
-    if (!f->baseline.pod && !facts && !has_worked && !a->verdict.count) {
+    fact_set facts = late_facts(a->symptom, f);
+    bool has_worked = pod_has_readiness_probe(a->symptom->pod) && !f->repeats;
+    if (!f->baseline.pod) {
+        if (facts || has_worked || a->verdict.count) return;
         a->worked_after = 0;
         suspect_creation(a, "every run since then has failed");
+        return;
     }
-    if (!f->baseline.pod || (facts == FACT_CLEARED && f->after_ms >= f->baseline.ms)) return;
+    if (facts == FACT_CLEARED && f->after_ms >= f->baseline.ms) return;
     w->too_short |= f->baseline.pod->id->created_revision < w->first_revision;
     const char *why =
         window_printf(w, "this version %s after about %" PRId64 " s, unlike the earlier one",
@@ -399,8 +456,7 @@ void compare_pods(struct analysis *a, struct pod_run good)
     if (own.worked) good = own;
     /* A pod that soon recovered with the same inputs shows that they are fine, unless it just takes time to fail. */
     bool may_fail_again = late.repeats || (late.exited && !late.varies);
-    if (s->to.revision && !s->replaced && symptom_ms(w, s) < STARTING_MS && !may_fail_again)
-        a->circumstances |= FACT_CLEARED;
+    if (symptom_passed_by_itself(w, s) && !may_fail_again) a->circumstances |= FACT_CLEARED;
     compare_with(a, good.worked ? good : (struct pod_run){0},
                  LINK(FACT_INPUT, good.worked ? "the last pod that worked did not have it"
                                               : "the pods receive it"));

@@ -45,24 +45,43 @@ static void follow_named_apis(struct analysis *a, struct str message)
     }
 }
 
+/* Returns whether `other`, another symptom of the same object, stands in the way of what the object should do. */
+static bool is_obstacle(const struct symptom *s, const struct symptom *other)
+{
+    if (other->reason == SYMPTOM_WARNING)
+        return s->reason != SYMPTOM_WARNING &&
+               text_has(other->type, "Refused|FailedUpdate|FailedDelete");
+    /* The conditions of a namespace only repeat that its deletion hangs. */
+    return other->reason == SYMPTOM_CONDITION && s->reason == SYMPTOM_DELETION &&
+           s->subject->kind != kind_namespace;
+}
+
+/* A namespace contains its objects, and a CustomResourceDefinition those of its kind. */
+static bool contains(const struct timeline *whole, const struct timeline *part)
+{
+    if (whole->kind == kind_namespace) return str_eq(part->ns, whole->name);
+    return whole->kind == kind_crd && str_is(whole->name, part->kind->key);
+}
+
+static bool is_symptom_of_part(struct window *w, const struct symptom *s,
+                               const struct symptom *other)
+{
+    if (other->subject == s->subject) return is_obstacle(s, other);
+    if (other->reason == SYMPTOM_DELETION && contains(s->subject, other->subject)) return true;
+    /* The parts of an object that is being deleted are meant to go. */
+    if (other->reason == SYMPTOM_DELETED && s->reason == SYMPTOM_DELETION) return false;
+    return timeline_owner(w, other->subject) == s->subject;
+}
+
 /* A symptom may follow from those of the objects that the subject owns or contains, and from rejected writes. */
 static void follow_parts(struct analysis *a)
 {
     const struct symptom *s = a->symptom;
-    bool is_namespace = s->subject->kind == kind_namespace, hangs = s->reason == SYMPTOM_DELETION;
-    if (is_namespace) symptoms_examine(a->all, s->subject->name);
+    /* A deletion reaches the parts later, whereas any other symptom must follow theirs. */
+    struct instant until = s->reason == SYMPTOM_DELETION ? s->to : s->from;
+    if (s->subject->kind == kind_namespace) symptoms_examine(a->all, s->subject->name);
     analysis_each_symptom(other, a) {
-        bool holds_up = hangs && other->reason == SYMPTOM_CONDITION && !is_namespace;
-        bool rejects = other->reason == SYMPTOM_WARNING && s->reason != SYMPTOM_WARNING &&
-                       text_has(other->type, "Refused|FailedUpdate|FailedDelete");
-        bool is_part = other->subject == s->subject
-                           ? holds_up || rejects
-                           : timeline_owner(a->window, other->subject) == s->subject;
-        if (other->reason == SYMPTOM_DELETION)
-            is_part |= is_namespace ? str_eq(other->subject->ns, s->subject->name)
-                                    : str_is(s->subject->name, other->subject->kind->key);
-        if (!is_part || (hangs && other->reason == SYMPTOM_DELETED) ||
-            !analysis_coincides(a, other, hangs ? s->to : s->from))
+        if (!is_symptom_of_part(a->window, s, other) || !analysis_coincides(a, other, until))
             continue;
         fact_set facts = other->minor && other->trigger ? FACT_INPUT : FACT_NEEDED;
         analysis_inherit(a, other,
@@ -123,46 +142,62 @@ static bool experiment_with_rollouts(struct analysis *a, uint64_t good)
     return was_preempted && earlier < good && experiment_run(a, earlier);
 }
 
+static void analyze_evictions(struct analysis *a)
+{
+    const struct symptom *s = a->symptom;
+    if (s->reason == SYMPTOM_NODE) suspect_lost_node(a, pod_node(a->window, s->pod), a->onset);
+    if (a->verdict.count) return;
+    suspect_origin(a, s->sign, LINK(FACT_NEEDED, "the pods were evicted in reaction to it"));
+    if (a->verdict.count) return;
+    follow_node(a, (struct pod_run){0}, analysis_revision_before(a, MOUNT_MS));
+}
+
+/* A Job or pod that is created again under another name is compared with its identical predecessor. */
+static struct pod_run last_good_run(struct analysis *a, const struct object *subject)
+{
+    struct window *w = a->window;
+    const struct symptom *s = a->symptom;
+    struct pod_run good = workload_last_run(w, s->subject, s->from);
+    struct mp containers = mp_path(object_pod_template(subject), "spec.containers");
+    const char *path =
+        s->subject->kind == kind_pod ? "spec.containers" : "spec.template.spec.containers";
+    window_each(t, w, s->subject->kind, s->subject->ns) {
+        if (good.worked || !subject) break;
+        if (t == s->subject || window_is_late(w, 0)) continue;
+        if (mp_same(containers, doc_path(timeline_some_body(w, t), path)))
+            good = workload_last_run(w, t, s->from);
+    }
+    return good;
+}
+
+static bool has_never_worked(struct analysis *a, struct pod_run good)
+{
+    if (good.worked || (good.pod && good.ms >= BRIEF_MS)) return false;
+    return !workload_record(a->window, a->symptom->subject)->last.worked;
+}
+
 static void analyze_pods(struct analysis *a)
 {
     struct window *w = a->window;
     const struct symptom *s = a->symptom;
-    if (s->reason == SYMPTOM_NODE || s->reason == SYMPTOM_PREEMPTED) {
-        if (s->reason == SYMPTOM_NODE) suspect_lost_node(a, pod_node(w, s->pod), a->onset);
-        if (!a->verdict.count)
-            suspect_origin(a, s->sign,
-                           LINK(FACT_NEEDED, "the pods were evicted in reaction to it"));
-        if (!a->verdict.count)
-            follow_node(a, (struct pod_run){0}, analysis_revision_before(a, MOUNT_MS));
-        return;
-    }
-    struct pod_run good = workload_last_run(w, s->subject, s->from);
     const struct object *subject = timeline_at(w, s->subject, a->onset);
-    /* A Job or pod that is created again under another name is compared with its identical predecessor. */
-    const char *path =
-        s->subject->kind == kind_pod ? "spec.containers" : "spec.template.spec.containers";
-    window_each(t, w, s->subject->kind, s->subject->ns)
-        if (!good.worked && subject && t != s->subject && !window_is_late(w, 0) &&
-            mp_same(mp_path(object_pod_template(subject), "spec.containers"),
-                    doc_path(timeline_some_body(w, t), path)))
-            good = workload_last_run(w, t, s->from);
+    struct pod_run good = last_good_run(a, subject);
     uint64_t admitted = good.pod ? good.pod->id->created_revision : 0,
              created = subject ? subject->id->created_revision : a->onset;
     w->too_short |= (good.worked ? admitted : created) < w->first_revision;
     a->worked_after = good.worked ? admitted : 0;
     /* A pod that soon started with the same inputs shows that they are fine. */
-    if (s->pod && s->to.revision && !s->replaced && symptom_ms(w, s) < STARTING_MS &&
-        !is_container_failure(s))
+    if (s->pod && !is_container_failure(s) && symptom_passed_by_itself(w, s))
         a->circumstances |= FACT_CLEARED;
-    if (s->reason == SYMPTOM_IMAGE || is_container_failure(s)) {
+    if (!reason_has(s->reason, TRAIT_DECIDED)) {
         compare_pods(a, good);
     } else if (!experiment_with_rollouts(a, admitted)) {
         if (s->pod) compare_pods(a, good);
         compare_subject(a, admitted);
         if (!s->pod) compare_admission(a, admitted);
     }
-    if (!good.worked && (!good.pod || good.ms < BRIEF_MS) &&
-        !workload_record(w, s->subject)->last.worked && (!s->to.revision || s->times > 1))
+    bool goes_on = !s->to.revision || s->times > 1;
+    if (goes_on && has_never_worked(a, good))
         suspect_creation(a, "none of its pods has ever worked");
 }
 
@@ -291,6 +326,8 @@ void analyze(struct analysis *a)
     if (s->trigger)
         suspect_add(a, s->trigger,
                     (struct suspect){FACT_PROVEN, s->evidence, .sentence = s->sentence});
+    else if (symptom_is_of_pods(s) && (s->reason == SYMPTOM_NODE || s->reason == SYMPTOM_PREEMPTED))
+        analyze_evictions(a);
     else if (symptom_is_of_pods(s))
         analyze_pods(a);
     else if (s->reason == SYMPTOM_NODE)

@@ -96,48 +96,69 @@ static fact_set examine_move(const struct comparison *c, const struct changed_fi
                : 0;
 }
 
+static void compare_nodes(struct analysis *a, struct pod_run good, fact_set sudden)
+{
+    const struct object *failing = a->symptom->pod;
+    if (!good.pod || !good.pod->node || good.pod->node == failing->node) return;
+    struct timeline *node = pod_node(a->window, failing);
+    struct comparison c = {
+        a, LINK(FACT_RELATED | sudden, "it moved the pods to the node on which they fail"),
+        good.started, failing->revision, node};
+    compare_versions(&c, pod_node(a->window, good.pod), examine_move);
+    compare_versions(&c, node, examine_move);
+}
+
+/* The pods of a node are in any namespace, and reading them all is only worthwhile for a failure that lasts. */
+static bool is_worth_all_namespaces(const struct analysis *a, fact_set sudden)
+{
+    const struct symptom *s = a->symptom;
+    if (uses_node(object_field(s->pod, "spec"))) return true;
+    if (!sudden) return false;
+    return !s->to.revision || s->times > 1 || symptom_ms(a->window, s) > STARTING_MS ||
+           a->verdict.failure;
+}
+
+/* Returns the last version of a pod, or NULL if it was gone before this revision. */
+static const struct object *last_version(struct window *w, struct timeline *t, uint64_t since)
+{
+    if (t->present) return t->present;
+    if (!t->events.count || t->events.items[t->events.count - 1].revision < since) return NULL;
+    for (size_t i = timeline_fold(w, t); i--;)
+        if (t->changes[i].before) return t->changes[i].before;
+    return NULL;
+}
+
+/* Many pods know the address of their node without needing any agent there. */
+static fact_set agent_facts(const struct analysis *a, fact_set sudden)
+{
+    bool fits =
+        !a->errors.n || a->verdict.failure & (FAILURES_REMOTE | FAILURE_FILE | FAILURE_DISK);
+    return sudden && fits ? FACT_NEEDED : FACT_SERVER | sudden;
+}
+
 void follow_node(struct analysis *a, struct pod_run good, uint64_t since)
 {
     struct window *w = a->window;
     const struct symptom *s = a->symptom;
-    struct timeline *node = pod_node(w, s->pod);
     struct timelines followed = {{s->subject}, 1};
     fact_set sudden = if_unchanged(a);
-    if (!node) return;
-    if (good.pod && good.pod->node && good.pod->node != s->pod->node) {
-        struct comparison c = {
-            a, LINK(FACT_RELATED | sudden, "it moved the pods to the node on which they fail"),
-            good.started, s->pod->revision, node};
-        compare_versions(&c, pod_node(w, good.pod), examine_move);
-        compare_versions(&c, node, examine_move);
-    }
-    /* The pods of a node are in any namespace, and reading them all is only worthwhile for a failure that lasts. */
-    bool lasts =
-        !s->to.revision || s->times > 1 || symptom_ms(w, s) > STARTING_MS || a->verdict.failure;
-    bool *checked = &a->verdict.checked[CHECK_NODE];
-    *checked = (sudden && lasts) || uses_node(object_field(s->pod, "spec"));
-    if (*checked) window_load(w, ALL_NAMESPACES);
-    struct str ns = *checked ? ALL_NAMESPACES : s->subject->ns;
+    if (!s->pod->node) return;
+    compare_nodes(a, good, sudden);
+    bool is_complete = a->verdict.checked[CHECK_NODE] = is_worth_all_namespaces(a, sudden);
+    if (is_complete) window_load(w, ALL_NAMESPACES);
+    struct str ns = is_complete ? ALL_NAMESPACES : s->subject->ns;
     window_each(t, w, kind_pod, ns) {
-        bool is_gone = !t->present &&
-                       (!t->events.count || t->events.items[t->events.count - 1].revision < since);
-        const struct object *pod = t->present;
-        for (size_t i = pod || is_gone ? 0 : timeline_fold(w, t); i-- && !pod;)
-            pod = t->changes[i].before;
+        const struct object *pod = last_version(w, t, since);
         struct suspect tie = pod ? tie_to(a, pod) : LINK(0, NULL);
-        struct timeline *workload = tie.facts ? timeline_workload(w, t) : s->subject;
+        if (!tie.facts) continue;
+        struct timeline *workload = timeline_workload(w, t);
         if (timelines_have(&followed, workload) || window_is_late(w, 0)) continue;
-        *checked &= followed.count < TIMELINES_MAX;
-        if (followed.count == TIMELINES_MAX) return;
+        if (followed.count == TIMELINES_MAX) {
+            a->verdict.checked[CHECK_NODE] = false;
+            return;
+        }
         timelines_add(&followed, workload);
         compare_workload(a, workload, since, link_via(a, tie.facts | sudden, tie.why, workload));
-        /* Many pods know the address of their node without needing any agent there. */
-        if (tie.facts & FACT_SERVER)
-            follow_agent(
-                a, workload, since,
-                sudden && (a->verdict.failure & (FAILURES_REMOTE | FAILURE_FILE | FAILURE_DISK) ||
-                           !a->errors.n)
-                    ? FACT_NEEDED
-                    : FACT_SERVER | sudden);
+        if (tie.facts & FACT_SERVER) follow_agent(a, workload, since, agent_facts(a, sudden));
     }
 }

@@ -78,55 +78,95 @@ static bool is_source_of(struct window *w, const struct object_change *c, const 
     return timelines_have(&used, t) || (is_namesake && !kind_has_pods(t->kind));
 }
 
+/* A write of an operator, and what is known about that operator. */
+struct reaction {
+    struct window *window;
+    struct object_change *change;
+    struct timeline *owner;
+    struct str program; /* The name by which labels and annotations would address it. */
+    struct str home;    /* The namespace of its ServiceAccount, which has its settings. */
+    uint64_t since;     /* The revision of its previous write to the object. */
+};
+
+enum influence { INFLUENCE_NONE, INFLUENCE_POSSIBLE, INFLUENCE_SHOWN };
+
+static bool is_object_or_its_namespace(const struct reaction *r, const struct timeline *t)
+{
+    const struct timeline *object = r->change->of;
+    return t == object || (t->kind == kind_namespace && str_eq(t->name, object->ns));
+}
+
+/* Decides from the event alone, which is cheap, whether the operator can have reacted to it. */
+static bool may_have_prompted(const struct reaction *r, const struct user_change *u)
+{
+    const struct past_event *write = r->change->event;
+    int64_t age_ms = write->time_ms - u->event->time_ms;
+    if (u->event->revision >= write->revision || str_eq(u->event->txn.user, write->txn.user))
+        return false;
+    if (u->event->revision <= r->since && age_ms > PROMPT_MS) return false;
+    if (u->of == r->owner || is_object_or_its_namespace(r, u->of)) return true;
+    /* An unidentified program may be a person's tool, so coincidence must not lead from it to a named user. */
+    if (event_automatic_manager(write).n && !user_is_unidentified(u->event->txn.user)) return false;
+    /* The same edit of another workload, such as a release to another stage, is no instruction to anybody. */
+    if (kind_has_pods(u->of->kind) && kind_has_pods(r->change->of->kind)) return false;
+    return age_ms <= MINUTE_MS;
+}
+
+static enum influence influence_of(const struct reaction *r, const struct object_change *earlier)
+{
+    struct window *w = r->window;
+    const struct object_change *c = r->change;
+    bool is_owner = earlier->of == r->owner, is_new = earlier->event->revision > r->since;
+    if (!is_object_or_its_namespace(r, earlier->of)) {
+        if (changes_share_value(w, earlier, c, is_owner ? 1 : 4)) return INFLUENCE_SHOWN;
+    } else if (is_new && instructs(w, earlier, r->program)) {
+        return INFLUENCE_SHOWN;
+    }
+    if (!is_new) return INFLUENCE_NONE;
+    bool is_setting = r->home.n && str_eq(earlier->of->ns, r->home);
+    if (is_setting && cites_setting(w, earlier, c)) return INFLUENCE_SHOWN;
+    if (!is_owner && !is_source_of(w, earlier, c->of)) return INFLUENCE_NONE;
+    /* A new source explains only a new object. */
+    if (!earlier->before && c->before) return INFLUENCE_NONE;
+    return change_touches(w, earlier, "spec|data") ? INFLUENCE_POSSIBLE : INFLUENCE_NONE;
+}
+
+static bool is_by_operator(const struct reaction *r)
+{
+    const struct object_change *c = r->change;
+    if (event_is_by_program(c->event)) return true;
+    return r->owner && !kind_is_workload(r->owner->kind) &&
+           events_have_same_user(c->of->changes[0].event, c->event);
+}
+
 /* An operator records no cause. Its write follows from someone else's change since its previous write to the object, if
  * that has the same new value, is addressed to it, or is the only change of a source: the owner, a custom
  * resource that refers to the object, or an object with the same name in another namespace. */
 static struct object_change *reacted_to(struct window *w, struct object_change *c)
 {
-    struct str author = c->event->txn.user;
-    struct timeline *owner = timeline_owner(w, c->of);
-    struct object_change *found = NULL;
-    struct instant since = {0, c->event->time_ms - REACTION_MS};
-    unsigned sources = 0;
+    struct reaction r = {w, c, .owner = timeline_owner(w, c->of)};
+    struct str author = c->event->txn.user, account = text_after(author, ACCOUNT_PREFIX);
+    if (!is_by_operator(&r)) return NULL;
     for (const struct object_change *earlier = c->of->changes; earlier < c; earlier++)
         if (!event_is_status(&earlier->event->event) && str_eq(earlier->event->txn.user, author))
-            since.revision = earlier->event->revision;
-    bool is_operator = owner && !kind_is_workload(owner->kind) &&
-                       events_have_same_user(c->of->changes[0].event, c->event);
-    if (!is_operator && !event_is_by_program(c->event)) return NULL;
-    struct str account = text_after(author, ACCOUNT_PREFIX), home = {0};
-    struct str program = event_automatic_manager(c->event).n ? author : account;
-    if (account.n && str_split(&account, ':', &home) && home.n) window_load(w, home);
-    for (const struct user_change *u = w->changes; u->event && u->event->time_ms >= since.ms; u++) {
-        bool is_new = u->event->revision > since.revision;
-        int64_t age_ms = c->event->time_ms - u->event->time_ms;
-        bool is_own =
-            u->of == c->of || (u->of->kind == kind_namespace && str_eq(u->of->name, c->of->ns));
-        if (u->event->revision >= c->event->revision || str_eq(u->event->txn.user, author) ||
-            (!is_new && age_ms > PROMPT_MS) || (u->of != owner && !is_own && age_ms > MINUTE_MS) ||
-            window_is_late(w, 0))
-            continue;
+            r.since = earlier->event->revision;
+    r.program = event_automatic_manager(c->event).n ? author : account;
+    if (str_split(&account, ':', &r.home) && r.home.n) window_load(w, r.home);
+
+    struct object_change *source = NULL;
+    unsigned sources = 0;
+    int64_t oldest_ms = c->event->time_ms - REACTION_MS;
+    for (const struct user_change *u = w->changes; u->event && u->event->time_ms >= oldest_ms;
+         u++) {
+        if (!may_have_prompted(&r, u) || window_is_late(w, 0)) continue;
         struct object_change *earlier = timeline_change(w, u->of, u->event->revision);
-        /* An unidentified program may be a person's tool, so coincidence must not lead from it to a named user. */
-        bool is_guess =
-            event_automatic_manager(c->event).n && !user_is_unidentified(u->event->txn.user);
-        /* The same edit of another workload, such as a release to another stage, is no instruction to anybody. */
-        if (!earlier || ((is_guess || (kind_has_pods(u->of->kind) && kind_has_pods(c->of->kind))) &&
-                         u->of != owner && !is_own))
-            continue;
-        if (is_own ? is_new && instructs(w, earlier, program)
-                   : changes_share_value(w, earlier, c, u->of == owner ? 1 : 4))
-            return earlier;
-        if (is_new && home.n && str_eq(u->of->ns, home) && cites_setting(w, earlier, c))
-            return earlier;
-        bool is_source = u->of == owner || is_source_of(w, earlier, c->of);
-        if (is_source && is_new && (earlier->before || !c->before) &&
-            change_touches(w, earlier, "spec|data")) {
-            found = earlier;
-            sources++;
-        }
+        enum influence influence = earlier ? influence_of(&r, earlier) : INFLUENCE_NONE;
+        if (influence == INFLUENCE_SHOWN) return earlier;
+        if (influence == INFLUENCE_NONE) continue;
+        source = earlier;
+        sources++;
     }
-    return sources == 1 ? found : NULL;
+    return sources == 1 ? source : NULL;
 }
 
 static struct object_change *change_of(struct window *w, const struct past_event *e)

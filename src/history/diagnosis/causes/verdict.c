@@ -92,43 +92,71 @@ bool analysis_coincides(const struct analysis *a, const struct symptom *other, s
            (!other->to.revision || a->symptom->to.revision);
 }
 
+/* How another symptom leads to the one that is being analyzed. */
+struct inheritance {
+    struct suspect link;
+    const struct verdict *verdict;
+    bool follows;  /* The subject needs what fails there. */
+    bool explains; /* That failure is also serious and long enough to explain this one. */
+};
+
+static void inherit_suspect(struct analysis *a, const struct inheritance *from, size_t index)
+{
+    const struct verdict *v = from->verdict;
+    const struct suspect *link = &from->link;
+    struct suspect s = v->suspects[index];
+    buf_auto struct buf why = BUF_INIT;
+    if (link->why) buf_printf(&why, "%s; ", link->why);
+    judge_put_evidence(s.rank ? 0 : s.facts, s.why, &why);
+    s.why = arena_text(a->window->arena, buf_str(&why));
+    /* Changes that are each shown to have broken something that the subject needs are all causes. */
+    bool is_proven = s.facts & FACT_PROVEN, is_shown = is_proven || !link->why;
+    s.group = from->follows && is_shown ? (const void *)a : v;
+    /* A conclusion is no more certain than its premise. */
+    s.facts = link->facts & FACT_PROVEN && !is_proven ? FACT_NEEDED : link->facts;
+    if (index >= v->likely + v->leading)
+        s.facts = FACT_RELATED;
+    else if (index >= v->likely && from->follows && !from->explains)
+        s.facts = FACT_INPUT;
+    if (index >= v->likely) s.facts |= FACT_UNSETTLED;
+    s.rank = index + 1;
+    for (unsigned i = 0; i < link->via.count; i++) timelines_add(&s.via, link->via.items[i]);
+    suspect_keep(a, s);
+}
+
+/* The other symptom explains this one but has no likely cause itself, which clears the changes that are nearer. */
+static void inherit_explanation(struct analysis *a, const struct inheritance *from)
+{
+    const struct verdict *v = from->verdict;
+    struct verdict *own = &a->verdict;
+    a->circumstances |= FACT_CLEARED;
+    own->unfinished |= v->unfinished;
+    memcpy(own->checked, v->checked, sizeof v->checked);
+    own->explanation = v->explanation;
+    if (from->link.why)
+        own->explanation =
+            window_printf(a->window, "%s; there, %s", from->link.why, v->explanation);
+    own->explained_by = v->explained_by;
+    for (unsigned i = 0; i < from->link.via.count; i++)
+        timelines_add(&own->explained_by, from->link.via.items[i]);
+}
+
 void analysis_inherit(struct analysis *a, struct symptom *other, struct suspect link)
 {
-    struct window *w = a->window;
     bool is_circular = other == a->symptom || (other->verdict && !other->verdict->root);
-    if (is_circular || other->doubtful || (!other->verdict && a->all->depth == DEPTH_MAX)) return;
+    bool is_too_deep = !other->verdict && a->all->depth == DEPTH_MAX;
+    if (is_circular || is_too_deep || other->doubtful) return;
     const struct verdict *v = verdict_of(a->all, other);
     if (link.why) timelines_add(&link.via, other->subject);
-    bool follows = link.facts & (FACT_NEEDED | FACT_PROVEN) && !(link.facts & FACT_UNRELATED);
-    bool explains =
-        follows && !(other->minor && link.why) && (!other->to.revision || a->symptom->to.revision);
-    for (size_t i = 0; i < (link.why ? v->likely + v->leading : v->count); i++) {
-        struct suspect s = v->suspects[i];
-        buf_auto struct buf why = BUF_INIT;
-        if (link.why) buf_printf(&why, "%s; ", link.why);
-        judge_put_evidence(s.rank ? 0 : s.facts, s.why, &why);
-        s.why = arena_text(w->arena, buf_str(&why));
-        /* Changes that are each shown to have broken something that the subject needs are all causes. */
-        s.group = follows && (!link.why || s.facts & FACT_PROVEN) ? (const void *)a : v;
-        s.facts = link.facts & FACT_PROVEN & ~s.facts ? FACT_NEEDED : link.facts;
-        if (i >= v->likely)
-            s.facts = (follows && !explains ? FACT_INPUT : s.facts) | FACT_UNSETTLED;
-        if (i >= v->likely + v->leading) s.facts = FACT_RELATED | FACT_UNSETTLED;
-        s.rank = i + 1;
-        for (unsigned k = 0; k < link.via.count; k++) timelines_add(&s.via, link.via.items[k]);
-        suspect_keep(a, s);
-    }
-    other->verdict->is_followed |= follows;
-    if (follows && !a->verdict.root) a->verdict.root = v->root;
-    if (!explains || v->likely) return;
-    a->circumstances |= FACT_CLEARED;
-    a->verdict.unfinished |= v->unfinished;
-    memcpy(a->verdict.checked, v->checked, sizeof v->checked);
-    a->verdict.explanation =
-        link.why ? window_printf(w, "%s; there, %s", link.why, v->explanation) : v->explanation;
-    a->verdict.explained_by = v->explained_by;
-    for (unsigned k = 0; k < link.via.count; k++)
-        timelines_add(&a->verdict.explained_by, link.via.items[k]);
+    struct inheritance from = {.link = link, .verdict = v};
+    bool ended_earlier = other->to.revision && !a->symptom->to.revision;
+    from.follows = link.facts & (FACT_NEEDED | FACT_PROVEN) && !(link.facts & FACT_UNRELATED);
+    from.explains = from.follows && !ended_earlier && !(other->minor && link.why);
+    size_t count = link.why ? v->likely + v->leading : v->count;
+    for (size_t i = 0; i < count; i++) inherit_suspect(a, &from, i);
+    other->verdict->is_followed |= from.follows;
+    if (from.follows && !a->verdict.root) a->verdict.root = v->root;
+    if (from.explains && !v->likely) inherit_explanation(a, &from);
 }
 
 /* The lack of a suspect only says something about what was compared. */

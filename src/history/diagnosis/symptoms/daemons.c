@@ -1,5 +1,5 @@
 /* Checks that a DaemonSet keeps its nodes. One that loses them looks healthy, because it then wants fewer pods. */
-#include "history/diagnosis/symptoms/symptom.h"
+#include "history/diagnosis/symptoms/finders.h"
 
 static bool daemon_fits(struct window *w, struct timeline *t, struct timeline *node,
                         uint64_t revision)

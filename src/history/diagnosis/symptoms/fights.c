@@ -1,5 +1,5 @@
 /* Finds two writers that set one field back and forth, such as an autoscaler and a tool that applies manifests. */
-#include "history/diagnosis/symptoms/symptom.h"
+#include "history/diagnosis/symptoms/finders.h"
 #include "history/query/sentence.h"
 #include "proto/codec/json.h"
 

@@ -1,5 +1,5 @@
 /* Checks that NetworkPolicies still allow the connections from workloads to the Services that they name. */
-#include "history/diagnosis/symptoms/symptom.h"
+#include "history/diagnosis/symptoms/finders.h"
 #include "proto/object/object_fields.h"
 #include "proto/scalar/address.h"
 

@@ -1,5 +1,5 @@
 /* Finds the periods in which a Service had no endpoints, or too few. */
-#include "history/diagnosis/symptoms/symptom.h"
+#include "history/diagnosis/symptoms/finders.h"
 #include "history/diagnosis/window/recorded.h"
 
 #include <inttypes.h>

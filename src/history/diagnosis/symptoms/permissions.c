@@ -1,6 +1,6 @@
 /* Checks that the ServiceAccounts of workloads, and the users whose requests are denied, keep their permissions. */
 #include "api/auth/roles/rbac.h"
-#include "history/diagnosis/symptoms/symptom.h"
+#include "history/diagnosis/symptoms/finders.h"
 
 #include <inttypes.h>
 

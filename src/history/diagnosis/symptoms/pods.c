@@ -1,6 +1,6 @@
 /* Finds pods that do not run or are not ready. */
 #include "actors/controllers/common/pods.h"
-#include "history/diagnosis/symptoms/symptom.h"
+#include "history/diagnosis/symptoms/finders.h"
 #include "history/query/pod_end.h"
 
 #include <inttypes.h>
@@ -191,26 +191,33 @@ static bool starts_as_usual(struct window *w, const struct symptom *s)
     return record->starts > own && ms < record->start_ms + record->start_ms / 2;
 }
 
+/* Grades the observation of a pod that has never been ready. Returns false if it was only a part of a normal start. */
+static bool grade_start(struct window *w, struct symptom *s)
+{
+    int64_t ms = symptom_ms(w, s);
+    bool has_ended = s->to.revision, is_silent = !s->message.n;
+    bool only_waits = is_silent || s->reason == SYMPTOM_PROBE || s->reason == SYMPTOM_CLAIM;
+    int64_t unprobed_ms = first_probe_ms(s->pod) + (s->container.n ? BRIEF_MS : PROMPT_MS);
+    s->doubtful = starts_as_usual(w, s) || (is_silent && !has_ended && ms < unprobed_ms);
+    s->minor = only_waits && ms < (is_silent ? STARTING_MS : PROMPT_MS);
+    if (!has_ended) return true;
+    /* A pod that got a node by waiting a little, as during a rollout on full nodes, has not failed. */
+    if (!s->replaced && ms < STARTING_MS / 2) s->minor = true;
+    if (s->doubtful) return false;
+    if (!only_waits) return ms >= PLACING_MS;
+    return ms >= (s->replaced ? BRIEF_MS : STARTING_MS);
+}
+
 /* Adds the observation unless it was part of the pod's start. `then` is the pod at its end. */
 static void observation_end(struct symptoms *all, struct symptom *s, const struct object *then)
 {
     struct window *w = all->window;
     add_reported_message(s);
-    int64_t ms = symptom_ms(w, s);
-    bool starting = !pod_last_run(w, s->source, s->pod, s->from).pod && !s->killed &&
-                    reason_has(s->reason, TRAIT_TRANSIENT);
-    bool waits = s->reason == SYMPTOM_PROBE || s->reason == SYMPTOM_CLAIM || !s->message.n;
-    s->was_ready = pod_last_run(w, s->source, s->pod, s->from).worked;
+    struct pod_run run = pod_last_run(w, s->source, s->pod, s->from);
+    bool is_starting = !run.pod && !s->killed && reason_has(s->reason, TRAIT_TRANSIENT);
+    s->was_ready = run.worked;
     s->replaced = !unless_deleted(then);
-    s->doubtful = starting && !s->to.revision && !s->message.n &&
-                  ms < first_probe_ms(s->pod) + (s->container.n ? BRIEF_MS : PROMPT_MS);
-    s->minor = starting && waits && ms < (s->message.n ? PROMPT_MS : STARTING_MS);
-    /* A pod that got a node by waiting a little, as during a rollout on full nodes, has not failed. */
-    s->minor |= starting && s->to.revision && !s->replaced && ms < STARTING_MS / 2;
-    s->doubtful |= starting && starts_as_usual(w, s);
-    bool lasted =
-        ms >= (waits && !s->replaced ? STARTING_MS : BRIEF_MS) || (!waits && ms >= PLACING_MS);
-    if (!starting || !s->to.revision || (lasted && !s->doubtful)) symptoms_add(all, s);
+    if (!is_starting || grade_start(w, s)) symptoms_add(all, s);
     s->reason = SYMPTOM_NONE;
 }
 
@@ -266,7 +273,7 @@ void find_pod_failures(struct symptoms *all, struct timeline *t)
     struct window *w = all->window;
     struct symptom s = {.reason = SYMPTOM_NONE};
     uint64_t started = 0;
-    size_t count = may_have_failed(t) ? timeline_fold(w, t) : 0;
+    size_t count = t->kind == kind_pod && may_have_failed(t) ? timeline_fold(w, t) : 0;
     for (size_t i = 0; i < count && !window_is_late(w, 0); i++) {
         const struct object_change *c = &t->changes[i];
         if (c->before && pod_is_finished(c->before)) continue;

@@ -1,6 +1,6 @@
 /* Finds states that a user requested, and that may or may not be what they meant: a workload that is stopped, deleted
  * or set back to an older version. It also finds CronJobs whose Jobs pile up. */
-#include "history/diagnosis/symptoms/symptom.h"
+#include "history/diagnosis/symptoms/finders.h"
 
 enum { EARLIER_MAX = 20, OVERLAP = 2, PILE = 3 };
 

@@ -1,5 +1,5 @@
 /* Checks that Services and Ingresses still lead to where they led, and that their certificates are usable. */
-#include "history/diagnosis/symptoms/symptom.h"
+#include "history/diagnosis/symptoms/finders.h"
 #include "net/tls/pki.h"
 #include "proto/codec/base64.h"
 
@@ -36,10 +36,11 @@ static bool value_is_kept(struct mp before, struct mp after)
     return true;
 }
 
-static bool check_fields(struct symptoms *all, struct timeline *t, uint64_t before, uint64_t after,
-                         struct symptom *out)
+bool check_routing_fields(struct symptoms *all, struct timeline *t, uint64_t before, uint64_t after,
+                          struct symptom *out)
 {
     struct window *w = all->window;
+    if (!before) return false;
     const struct object *old = timeline_at(w, t, before), *new = timeline_at(w, t, after);
     if (!old || !new) return false;
     struct mp was = object_field(old, "spec"), is = object_field(new, "spec");
@@ -68,10 +69,11 @@ static bool misses_port(const struct object *service, struct mp pod, struct mp n
     return false;
 }
 
-static bool check_service(struct symptoms *all, struct timeline *t, uint64_t before, uint64_t after,
-                          struct symptom *out)
+bool check_service_route(struct symptoms *all, struct timeline *t, uint64_t before, uint64_t after,
+                         struct symptom *out)
 {
     struct window *w = all->window;
+    if (!before) return false;
     const struct object *old = timeline_at(w, t, before), *new = timeline_at(w, t, after);
     struct timeline *joined = NULL;
     bool selected = object_field(old, "spec.selector").type != MP_MAP &&
@@ -99,7 +101,7 @@ static bool check_service(struct symptoms *all, struct timeline *t, uint64_t bef
     }
     out->named = joined;
     return joined ? route_fails(out, true, "now sends requests to the pods of")
-                  : check_fields(all, t, before, after, out);
+                  : check_routing_fields(all, t, before, after, out);
 }
 
 /* --- certificates --- */
@@ -147,8 +149,8 @@ static bool check_certificate(struct window *w, const struct object *old, struct
     return true;
 }
 
-static bool check_workload(struct symptoms *all, struct timeline *t, uint64_t before,
-                           uint64_t after, struct symptom *out)
+bool check_workload_certificates(struct symptoms *all, struct timeline *t, uint64_t before,
+                                 uint64_t after, struct symptom *out)
 {
     struct window *w = all->window;
     struct timelines used = {0};
@@ -193,8 +195,8 @@ static struct timeline *unusable_backend(struct window *w, struct timeline *ingr
     return t;
 }
 
-static bool check_ingress(struct symptoms *all, struct timeline *t, uint64_t before, uint64_t after,
-                          struct symptom *out)
+bool check_ingress_route(struct symptoms *all, struct timeline *t, uint64_t before, uint64_t after,
+                         struct symptom *out)
 {
     struct window *w = all->window;
     struct mp old = timeline_field(w, t, before ? before : after, "spec"),
@@ -215,37 +217,17 @@ static bool check_ingress(struct symptoms *all, struct timeline *t, uint64_t bef
         out->named = backend;
         return route_fails(out, false, "has a backend that is missing or lacks the port:");
     }
-    return check_fields(all, t, before, after, out);
+    return check_routing_fields(all, t, before, after, out);
 }
 
-void find_broken_routes(struct symptoms *all, struct timeline *t)
+void compare_new_service(struct symptoms *all, struct timeline *service)
 {
-    struct window *w = all->window;
-    struct symptom expired = {.subject = t, .from = w->end};
-    bool is_workload = kind_is_workload(t->kind) && timeline_workload(w, t) == t;
-    check_fn *check = is_workload ? check_workload : check_ingress;
-    if (t->kind == kind_service) check_changes(all, t, "services workloads", check_service);
-    if (str_is(str_of(t->kind->group), "gateway.networking.k8s.io"))
-        check_changes(all, t, t->kind->group, check_fields);
-    if (!is_workload && t->kind != kind_ingress) return;
-    size_t count = all->count;
-    check_changes(all, t, is_workload ? "secrets" : "ingresses services secrets", check);
-    if (count == all->count && check(all, t, 0, w->end.revision, &expired))
-        symptoms_add(all, &expired);
-}
-
-void compare_routes(struct symptoms *all, struct timeline *t)
-{
-    struct symptom s = {.subject = t};
-    check_fn *check = t->kind == kind_service   ? check_service
-                      : t->kind == kind_ingress ? check_ingress
-                                                : NULL;
-    if (str_is(str_of(t->kind->group), "gateway.networking.k8s.io")) check = check_fields;
-    if (check && check(all, t, PAIR_BEFORE, PAIR_AFTER, &s)) symptoms_add(all, &s);
-    if (t->kind != kind_service || t->first) return;
-    window_each_server(server, all->window, t, PAIR_AFTER)
-        mp_path_each(it, object_root(t->present), "spec.ports")
-            if (!s.text && misses_port(t->present, server->pod, mp_get(it.value, "port")) &&
-                route_fails(&s, true, "sends a port to one that its pods do not declare"))
-                symptoms_add(all, &s);
+    struct symptom s = {.subject = service};
+    route_fails(&s, true, "sends a port to one that its pods do not declare");
+    window_each_server(server, all->window, service, PAIR_AFTER)
+        mp_path_each(it, object_root(service->present), "spec.ports") {
+            if (!misses_port(service->present, server->pod, mp_get(it.value, "port"))) continue;
+            symptoms_add(all, &s);
+            return;
+        }
 }

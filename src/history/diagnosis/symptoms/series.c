@@ -1,5 +1,5 @@
 /* Finds the problems that come and go, such as a replica that is briefly unready or a CronJob that sometimes fails. */
-#include "history/diagnosis/symptoms/symptom.h"
+#include "history/diagnosis/symptoms/finders.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 /* Finds the symptoms that the status and metadata of any kind show: a condition that turned bad, a specification that
  * its controller does not act on, and a deletion that hangs. */
 #include "actors/controllers/common/pods.h"
-#include "history/diagnosis/symptoms/symptom.h"
+#include "history/diagnosis/symptoms/finders.h"
 #include "history/index/vitals.h"
 #include "proto/object/disruption_budget.h"
 

@@ -1,15 +1,8 @@
-#include "history/diagnosis/symptoms/symptom.h"
-
-#include "api/auth/roles/rbac.h"
+#include "history/diagnosis/symptoms/finders.h"
 
 /* Crashes with pauses of at most RECURS_MS are one symptom, as are the failures of a pod and of its replacement within
- * REPLACES_MS. The finders leave FIND_RESERVE_MS for the causes. */
-enum {
-    RECURS_MS = 5 * MINUTE_MS,
-    REPLACES_MS = 10 * SECOND_MS,
-    CHECKED_MAX = 32,
-    FIND_RESERVE_MS = 2000
-};
+ * REPLACES_MS.  */
+enum { RECURS_MS = 5 * MINUTE_MS, REPLACES_MS = 10 * SECOND_MS };
 
 struct symptom *symptoms_add(struct symptoms *all, const struct symptom *observation)
 {
@@ -86,53 +79,6 @@ void symptom_put_text(struct window *w, const struct symptom *s, bool may_see_na
         buf_printf(out, " %s",
                    may_see_named ? timeline_title(w, s->named) : "an object that you may not see");
     if (s->times > 1) buf_printf(out, " (%u times)", s->times);
-}
-
-/* Among objects of its own kind, only the subject matters, and among workloads those that a Service selects. */
-static bool may_affect(struct window *w, const struct user_change *u, struct timeline *t)
-{
-    if (t->kind != kind_service || !kind_has_pods(u->of->kind))
-        return u->of->kind != t->kind || u->of == t || !t->ns.n;
-    uint64_t revision = u->event->revision;
-    const struct object *service = timeline_at(w, t, revision);
-    return service_selects(service, timeline_pod_shape(w, u->of, revision)) ||
-           service_selects(service, timeline_pod_shape(w, u->of, revision - 1));
-}
-
-void check_changes(struct symptoms *all, struct timeline *t, const char *kinds, check_fn *check)
-{
-    struct window *w = all->window;
-    /* A busy cluster has deleted many more objects than it has, and nothing about them fails anymore. */
-    const struct past_event *newest =
-        t->events.count ? &t->events.items[t->events.count - 1] : NULL;
-    if (newest && newest->event.type == EVENT_REMOVED && t != all->focus && t->ns.n) return;
-    if (window_is_late(w, FIND_RESERVE_MS)) return;
-    const struct user_change *recent[2 * CHECKED_MAX];
-    unsigned count = 0, near = 0, far = 0;
-    /* Policies and roles in other namespaces count too, but they have their own budget. */
-    for (const struct user_change *u = w->all_changes; u->event && near < CHECKED_MAX; u++) {
-        bool is_near = !u->of->ns.n || !t->ns.n || str_eq(u->of->ns, t->ns);
-        if (!is_near && u->of->kind != kind_networkpolicy && !rbac_holds(u->of->kind)) continue;
-        if (!kind_is_among(u->of->kind, kinds)) continue;
-        if (may_affect(w, u, t) && (is_near ? ++near : far++ < CHECKED_MAX)) recent[count++] = u;
-    }
-    for (unsigned i = count; i-- && !window_is_late(w, FIND_RESERVE_MS);) {
-        const struct past_event *e = recent[i]->event;
-        struct symptom s = {.subject = t, .from = instant_of(e), .good = e->revision - 1};
-        if (!check(all, t, s.good, e->revision, &s)) continue;
-        for (unsigned k = i; k-- && !s.to.revision;) {
-            struct symptom later = s;
-            if (!check(all, t, s.good, recent[k]->event->revision, &later))
-                s.to = instant_of(recent[k]->event);
-        }
-        s.trigger = timeline_change(w, recent[i]->of, e->revision);
-        /* The change that ends one failure must not be reported as the start of the opposite one. */
-        const struct symptom *last = all->count ? all->items[all->count - 1] : NULL;
-        bool repairs = last && last->subject == s.subject && last->reason == s.reason &&
-                       last->to.revision == e->revision;
-        bool is_brief = s.to.revision && symptom_ms(w, &s) < BRIEF_MS;
-        if (!repairs && !(is_brief && s.trigger && !s.trigger->before)) symptoms_add(all, &s);
-    }
 }
 
 /* --- from observations to symptoms --- */
@@ -281,13 +227,10 @@ void symptoms_examine(struct symptoms *all, struct str ns)
     struct timeline **list = (struct timeline **)found.data;
     size_t count = found.len / sizeof(void *);
     for (size_t i = 0; i < count && !window_is_late(w, FIND_RESERVE_MS); i++) {
-        if (list[i]->kind == kind_pod) find_pod_failures(all, list[i]);
-        find_bad_statuses(all, list[i]);
-        find_lasting_warnings(all, list[i]);
-        find_requested_states(all, list[i]);
-        find_displaced_daemons(all, list[i]);
-        find_fights(all, list[i]);
-        find_broken_routes(all, list[i]);
+#define X(finder) finder(all, list[i]);
+        FINDERS(X)
+#undef X
+        find_by_checks(all, list[i]);
     }
     find_lost_permissions(all, ns);
     /* These finders need the symptoms of the pods. */

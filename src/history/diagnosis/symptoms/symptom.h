@@ -66,6 +66,11 @@ void symptoms_free(struct symptoms *all);
 /* Returns whether the symptom was present at some time between the two instants, give or take BRIEF_MS. */
 bool symptom_overlaps(const struct symptom *s, struct instant from, struct instant to);
 int64_t symptom_ms(const struct window *w, const struct symptom *s);
+/* Returns whether the symptom soon ended, and not because its pod was replaced. */
+static inline bool symptom_passed_by_itself(const struct window *w, const struct symptom *s)
+{
+    return s->to.revision && !s->replaced && symptom_ms(w, s) < STARTING_MS;
+}
 /* Returns whether the symptom is that a workload lacks working pods. */
 static inline bool symptom_is_of_pods(const struct symptom *s)
 {
@@ -88,8 +93,10 @@ bool change_sets_back(struct window *w, struct object_change *c);
 enum symptom_reason pod_failure_reason(struct window *w, const struct object *pod,
                                        struct str *message);
 
-/* In a window with a pair of states, these functions add what fails for an object only in the second one. */
-void compare_routes(struct symptoms *all, struct timeline *t);
+/* In a window with a pair of states, these functions add what fails for an object only in the second one. The first
+ * runs the CHECKS of finders.h. */
+void compare_by_checks(struct symptoms *all, struct timeline *t);
+void compare_new_service(struct symptoms *all, struct timeline *service);
 void compare_links(struct symptoms *all, struct timeline *t);
 void compare_clients(struct symptoms *all, struct timeline *service);
 void compare_connections(struct symptoms *all, struct timeline *workload);
@@ -107,24 +114,3 @@ static inline bool port_is_target(struct mp port, struct mp target)
 {
     return mp_same(target, mp_get(port, target.type == MP_STR ? "name" : "containerPort"));
 }
-
-/* Some failures appear in no status, such as a connection that a policy drops. A check computes them. It returns
- * whether something that worked for `t` at the revision `before` does not work at `after`, and describes it in *out.
- * If `before` is 0, it looks only for what fails as time passes. */
-typedef bool check_fn(struct symptoms *all, struct timeline *t, uint64_t before, uint64_t after,
-                      struct symptom *out);
-/* Runs the check across each recent change by a user to one of these kinds (kind_is_among). */
-void check_changes(struct symptoms *all, struct timeline *t, const char *kinds, check_fn *check);
-
-void find_pod_failures(struct symptoms *all, struct timeline *pod);
-void find_bad_statuses(struct symptoms *all, struct timeline *t);
-void find_lasting_warnings(struct symptoms *all, struct timeline *t);
-void find_requested_states(struct symptoms *all, struct timeline *t);
-void find_displaced_daemons(struct symptoms *all, struct timeline *t);
-void find_fights(struct symptoms *all, struct timeline *t);
-void find_broken_routes(struct symptoms *all, struct timeline *t);
-void find_blocked_connections(struct symptoms *all, struct timeline *t);
-void find_lost_permissions(struct symptoms *all, struct str ns);
-void find_outages(struct symptoms *all, struct timeline *endpoints);
-/* Links the similar episodes among the symptoms from the index `first` on. */
-void find_series(struct symptoms *all, size_t first);

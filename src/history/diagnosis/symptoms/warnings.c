@@ -1,5 +1,5 @@
 /* Finds the symptoms that only Events report: Warnings that last, and writes that admission rejects again and again. */
-#include "history/diagnosis/symptoms/symptom.h"
+#include "history/diagnosis/symptoms/finders.h"
 #include "proto/log/admission_traces.h"
 
 /* A Warning that repeats is over when it has been missing for SILENT_MS and for three times its longest pause. */
