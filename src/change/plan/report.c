@@ -73,7 +73,8 @@ static struct mp report_cause(struct planner *p, struct consequence *c)
     /* Endpoints that are lost with their pods have the cause of those, and so has a route that leads to them. */
     const struct finding *earlier =
         plan_map_get(&p->harmed, c->affected_count ? c->affected[0] : c->named);
-    if (earlier && strstr(c->text, "endpoint") && !str_ends(str_of(earlier->text), "is refused"))
+    if (earlier && text_has(str_of(c->text), "endpoint|endpoints") &&
+        !str_ends(str_of(earlier->text), "is refused"))
         return mp_get(earlier->details, "cause");
     bool is_certain = causes_find(p, c);
     if (!c->cause) return (struct mp){0};

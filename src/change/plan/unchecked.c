@@ -5,7 +5,7 @@
 #include "kube/manifest/release_marks.h"
 
 /* Whether a pod with these fields starts depends on its machine, or on a program. */
-#define NODE_FIELDS ".nodeName|readinessGates|sysctls|hostPath.type|localhostProfile|csi.driver"
+#define NODE_FIELDS "nodeName|readinessGates|sysctls|hostPath.type|localhostProfile|csi.driver"
 
 static bool unchecked_selects(struct mp selector, struct mp object)
 {
@@ -56,14 +56,25 @@ void unchecked_note_webhooks(void *planner, struct review *r, const struct objec
     }
 }
 
+#define OUTPUT_WORDS "secret|secrets|target"
+
+static bool unchecked_is_about_output(struct str key, struct mp value)
+{
+    if (!str_is(key, "args") && !str_is(key, "command")) return text_has_phrase(key, OUTPUT_WORDS);
+    mp_each(it, value)
+        if (text_has_phrase(mp_str(it.value), OUTPUT_WORDS)) return true;
+    return false;
+}
+
 /* Returns whether the name is in a field, or next to an argument, that speaks of a Secret or of a target. */
 static bool unchecked_names_output(struct mp value, struct str name, bool is_output)
 {
     mp_each(it, value) {
-        if (text_has(it.key, "env|olume|elector|abels|PullSecrets")) continue;
-        bool is_about_output =
-            text_has(text_has(it.key, "args|command") ? it.value.raw : it.key, "ecret|target");
-        if (unchecked_names_output(it.value, name, is_output || is_about_output)) return true;
+        /* These fields name what the object reads or selects. */
+        if (text_has_phrase(it.key, "env|volume|volumes|selector|labels|pull secrets")) continue;
+        if (unchecked_names_output(it.value, name,
+                                   is_output || unchecked_is_about_output(it.key, it.value)))
+            return true;
     }
     return is_output && text_names(mp_str(value), name);
 }
@@ -74,7 +85,7 @@ bool unchecked_may_supply(struct planner *p, istr ns, struct str name)
         if (!s->has_effect || s->key.ns != ns ||
             !(s->key.kind->custom || s->key.kind == kind_job) || s->verb >= PLAN_DELETE)
             continue;
-        if (!(strstr(s->type.kind, "Secret") && str_eq(s->key.name, name)) &&
+        if (!(text_has(str_of(s->type.kind), "Secret") && str_eq(s->key.name, name)) &&
             !unchecked_names_output(mp_get(s->manifest, "spec"), name, false))
             continue;
         plan_note(p, "operators", "%s, which may create %.*s", plan_title(p, s->key),
@@ -122,14 +133,14 @@ void unchecked_note_programs(struct planner *p)
              f = f->next)
             if (str_ends(str_of(f->path), "].image") && f->after.type == MP_STR)
                 plan_note(p, "images", "%.*s", STR_ARGS(f->after.s));
-            else if (f->after.type && text_has(str_of(f->path), NODE_FIELDS))
+            else if (f->after.type && path_has(str_of(f->path), NODE_FIELDS))
                 plan_note(p, "nodes", "%s of %s", f->path, plan_title(p, s->key));
         mp_path_each(it, s->manifest, "webhooks")
             plan_note(p, "webhooks", "%.*s (%.*s)", STR_ARGS(value_str(it.value, "name")),
                       STR_ARGS(s->key.name));
     }
     world_each_kind(kind, w)
-        if (strstr(kind->resource, "podautoscalers"))
+        if (kind_is_among(kind, "autoscaling autoscaling.k8s.io"))
             world_each(a, w, kind, NULL) {
                 struct mp target = object_field(a->object, kind->custom ? "spec.targetRef"
                                                                         : "spec.scaleTargetRef");

@@ -158,41 +158,65 @@ static void workloads_compare_sizes(struct planner *p, const struct workload *be
     if (c.text) report_add(p, &c);
 }
 
+static bool workloads_run_once(const struct kind *kind)
+{
+    return kind == kind_job || kind == kind_cronjob;
+}
+
+static const char *workloads_describe(struct planner *p, const struct workload *w,
+                                      bool is_as_before)
+{
+    const struct kind *kind = w->object->id->kind;
+    if (kind == kind_pod) return w->object->node ? "cannot start" : "cannot be placed";
+    const char *verb = "create";
+    if (w->failing && !w->refusal.n) verb = w->failing->node ? "start" : "place";
+    const char *text = plan_text(p->memory, "%scannot %s its %spods", is_as_before ? "still " : "",
+                                 verb, w->ready ? "new " : "");
+    if (p->phase != PHASE_NOW || workloads_run_once(kind)) return text;
+    return plan_text(p->memory, "%s, and has %" PRId64 " of %" PRId64 " ready", text, w->ready,
+                     object_wanted_pods(w->object));
+}
+
+static bool workloads_lose_pods(const struct workload *before, const struct workload *after)
+{
+    return !workloads_run_once(after->object->id->kind) && after->ready < before->ready &&
+           after->ready < object_wanted_pods(after->object);
+}
+
+/* A failure that the workload had without the change is reported only at once, and only if the change concerns it. */
+static bool workloads_is_old_news(struct planner *p, const struct workload *before,
+                                  const struct workload *after)
+{
+    if (p->phase != PHASE_NOW) return true;
+    return after->lacking <= before->lacking &&
+           !steps_find_effective(p, object_key_of(after->object));
+}
+
 static void workloads_compare_one(struct planner *p, struct window *texts,
                                   const struct workload *before, const struct workload *after)
 {
     struct consequence c = {.subject = object_key_of(after->object)};
     struct str earlier;
-    enum symptom_reason was = workloads_failure(texts, before, &earlier);
     c.reason = workloads_failure(texts, after, &c.message);
-    int64_t wanted = object_wanted_pods(after->object);
-    bool runs_once = c.subject.kind == kind_job || c.subject.kind == kind_cronjob;
-    bool loses_pods = !runs_once && after->ready < before->ready && after->ready < wanted;
-    bool is_as_before = c.reason == was && !loses_pods;
+    bool has_same_reason = c.reason == workloads_failure(texts, before, &earlier);
+    bool loses_pods = workloads_lose_pods(before, after);
     /* The running pods passed admission, so if equal ones fail it now, the webhook that the fork skips must matter. */
-    if (p->phase == PHASE_RESTART && before->refusal.n && c.reason == was &&
+    if (p->phase == PHASE_RESTART && before->refusal.n && has_same_reason &&
         map_get(&p->mutated, c.subject.ns, strlen(c.subject.ns)))
         report_excuse(p, c.subject);
-    if (!after->lacking && !loses_pods && p->phase == PHASE_NOW)
-        workloads_compare_sizes(p, before, after);
-    if (!after->lacking && (!loses_pods || c.subject.kind == kind_daemonset)) return;
-    if (is_as_before && after->lacking <= before->lacking && !steps_find_effective(p, c.subject))
+    if (!after->lacking && !loses_pods) {
+        if (p->phase == PHASE_NOW) workloads_compare_sizes(p, before, after);
         return;
-    if (is_as_before && p->phase != PHASE_NOW) return;
-    c.is_warning =
-        (after->failing && !after->refusal.n && workloads_await_program(p, after->failing, &c)) ||
-        is_as_before || (before->lacking && !before->ready && p->phase == PHASE_NOW);
-    const char *verb = after->refusal.n || !after->failing ? "create"
-                       : after->failing->node              ? "start"
-                                                           : "place";
+    }
+    if (!after->lacking && c.subject.kind == kind_daemonset) return;
+    bool is_as_before = has_same_reason && !loses_pods;
+    if (is_as_before && workloads_is_old_news(p, before, after)) return;
+    bool awaits_program =
+        after->failing && !after->refusal.n && workloads_await_program(p, after->failing, &c);
+    bool was_down = p->phase == PHASE_NOW && before->lacking && !before->ready;
+    c.is_warning = awaits_program || is_as_before || was_down;
     if (c.reason == SYMPTOM_NONE) c.reason = SYMPTOM_REFUSED;
-    c.text = plan_text(p->memory, "%scannot %s its %spods", is_as_before ? "still " : "", verb,
-                       after->ready ? "new " : "");
-    if (c.subject.kind == kind_pod)
-        c.text = after->object->node ? "cannot start" : "cannot be placed";
-    else if (p->phase == PHASE_NOW && !runs_once)
-        c.text = plan_text(p->memory, "%s, and has %" PRId64 " of %" PRId64 " ready", c.text,
-                           after->ready, wanted);
+    c.text = workloads_describe(p, after, is_as_before);
     report_add(p, &c);
 }
 
