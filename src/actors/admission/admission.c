@@ -59,8 +59,8 @@ struct level_limits *admission_level_limits(struct admission *a)
 enum { ON_CREATE = 1, ON_UPDATE = 2, ON_RESIZE = 4, MUTATES = 8 };
 
 /* The plugins run in the same order as in Kubernetes, after NamespaceLifecycle (namespace_accepts). The result for a
- * new pod is cached, so it may depend only on the reduced body (pod_input.h) and on the kinds that admission_changed
- * handles. */
+ * new pod is cached, so it may depend only on the reduced body (pod_input.h) and on the kinds that
+ * admission_reads_for_pods names. */
 static const struct {
     const struct kind *const *kind;
     unsigned on;
@@ -127,6 +127,12 @@ static const struct {
     {.kind = &kind_ipaddress, .on = ON_CREATE, .admit = admit_ip_address},
     {.kind = &kind_node, .on = ON_CREATE | ON_UPDATE, .admit = admit_node_ranges},
 };
+
+bool admission_reads_for_pods(const struct kind *kind)
+{
+    return kind == kind_namespace || kind == kind_limitrange || kind == kind_serviceaccount ||
+           kind == kind_priorityclass || kind == kind_runtimeclass;
+}
 
 static bool namespace_accepts(struct world *w, const struct actor *a, struct decision *out)
 {
@@ -387,16 +393,14 @@ static void admission_changed(struct subscriber *s, const struct change *change)
     struct admission *a = container_of(s, struct admission, subscriber);
     const struct object *any = change->after ? change->after : change->before;
     const struct kind *kind = any->id->kind;
-    if (kind == kind_limitrange || kind == kind_serviceaccount)
-        admission_cache_drop_namespace(&a->cache, any->id->ns);
-    else if (kind == kind_secret &&
-             (token_is_secret(change->before) || token_is_secret(change->after)))
-        admission_cache_drop_namespace(&a->cache, any->id->ns);
-    else if (legacy_behavior_is_held_by(any))
+    bool is_token = token_is_secret(change->before) || token_is_secret(change->after);
+    if (legacy_behavior_is_held_by(any))
         read_legacy_setting(a);
     else if (kind == kind_namespace)
         admission_cache_drop_namespace(&a->cache, istr_get(object_name(any)));
-    else if (kind == kind_priorityclass || kind == kind_runtimeclass)
+    else if (is_token || (admission_reads_for_pods(kind) && kind->namespaced))
+        admission_cache_drop_namespace(&a->cache, any->id->ns);
+    else if (admission_reads_for_pods(kind))
         admission_cache_clear(&a->cache);
     else if (kind == kind_node)
         node_changed(a, change);

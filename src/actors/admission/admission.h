@@ -66,6 +66,10 @@ void admission_set_supported_level(struct admission *a, uint64_t level);
 uint64_t admission_level(const struct admission *a);
 struct level_limits *admission_level_limits(struct admission *a);
 
+/* Returns whether the plugins read objects of this kind for a new pod. A change of one drops cached results, and an
+ * undo copies them into its forks. Nodes and Secrets, which decide the form of older agents' tokens, do not count. */
+bool admission_reads_for_pods(const struct kind *kind);
+
 /* Returns a new reference to the initial status of an object with this admitted body, or NULL if it has no status. */
 typedef struct doc *initial_status_fn(const struct command *c, const struct doc *body);
 

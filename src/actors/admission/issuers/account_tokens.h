@@ -9,6 +9,9 @@
 #define TOKEN_ACCOUNT_ID "kubernetes.io/service-account.uid"
 #define TOKEN_MOUNT      "/var/run/secrets/kubernetes.io/serviceaccount"
 
+/* The volume with a pod's token has this name, followed by five arbitrary characters. */
+#define TOKEN_VOLUME_PREFIX "kube-api-access-"
+
 /* The name of the ConfigMap that holds the cluster's CA certificate. */
 #define ROOT_CA "kube-root-ca.crt"
 

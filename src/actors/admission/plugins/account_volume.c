@@ -9,8 +9,6 @@
 #include <assert.h>
 #include <stdio.h>
 
-#define VOLUME_PREFIX "kube-api-access-"
-
 enum { VOLUME_NAME_MAX = 300 };
 
 /* The expiration of exactly 3607 seconds signals to the API server that the program in the pod may not expect its token
@@ -92,10 +90,10 @@ static void name_bound(struct mp volumes, const struct object *account, char nam
     *exists = true;
     mp_each(it, volumes) {
         copy_name(it.value, name);
-        if (str_starts(str_of(name), VOLUME_PREFIX)) return;
+        if (str_starts(str_of(name), TOKEN_VOLUME_PREFIX)) return;
     }
     *exists = false;
-    size_t n = (size_t)snprintf(name, VOLUME_NAME_MAX, "%s", VOLUME_PREFIX);
+    size_t n = (size_t)snprintf(name, VOLUME_NAME_MAX, "%s", TOKEN_VOLUME_PREFIX);
     for (unsigned i = 0; i < RANDOM; i++)
         name[n++] = letters[account->id->uid.bytes[i] % (sizeof letters - 1)];
     name[n] = '\0';
