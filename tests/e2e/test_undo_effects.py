@@ -9,7 +9,7 @@ Doc = dict[str, Any]
 GROUPS = {"apps": "Deployment StatefulSet", "batch": "CronJob Job", "policy": "PodDisruptionBudget",
           "scheduling.k8s.io": "PriorityClass", "node.k8s.io": "RuntimeClass", "storage.k8s.io": "StorageClass",
           "admissionregistration.k8s.io": "MutatingAdmissionPolicy MutatingAdmissionPolicyBinding",
-          "apiextensions.k8s.io": "CustomResourceDefinition", "ops.example.com": "Cache Flow Ledger"}
+          "apiextensions.k8s.io": "CustomResourceDefinition", "ops.example.com": "Cache Flow Ledger Pool Quorum"}
 NOWHERE = {"nodeSelector": {"pool": "missing"}}
 CLAIM = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}
 
@@ -189,6 +189,45 @@ class UndoEffects(ClusterTest):
         for change in binding, parameter, label:
             self.assertRegex(self.text(change, "--dry-run"),
                              r"replaced:\n  pods/web-.* spec.nodeSelector: will be replaced\nNothing")
+
+    def mutate(self, expression: str, binding: Doc | None = None, **spec: Any) -> None:
+        """Creates a policy for the pods of the test's namespace, with the name of that namespace."""
+        self.create("MutatingAdmissionPolicy", self.ns, spec={
+            "reinvocationPolicy": "Never", **spec, "matchConstraints": {"resourceRules": [
+                {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["pods"]}]},
+            "mutations": [{"patchType": "ApplyConfiguration", "applyConfiguration": {"expression": expression}}]})
+        self.create("MutatingAdmissionPolicyBinding", self.ns, spec={
+            "policyName": self.ns, **(binding or {}),
+            "matchResources": {"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": self.ns}}}})
+        for kind in "MutatingAdmissionPolicy", "MutatingAdmissionPolicyBinding":
+            self.addCleanup(self.cluster.call, "DELETE", f"{self.path(kind)}/{self.ns}")
+
+    def test_custom_parameters_of_a_policy(self) -> None:
+        self.define("Pool")
+        self.create("Pool", "chosen", {"labels": {"for": "pods"}}, spec={"size": 1})
+        self.mutate("Object{metadata: Object.metadata{annotations: {'size': string(params.spec.size * 2)}}}",
+                    {"paramRef": {"selector": {"matchLabels": {"for": "pods"}}, "parameterNotFoundAction": "Deny"}},
+                    paramKind={"apiVersion": api_version("Pool"), "kind": "Pool"},
+                    matchConditions=[{"name": "only", "expression": "object.metadata.labels.app == 'db'"}])
+        harmless, bad = self.change("Pool", "chosen", note="a"), self.change("Pool", "chosen", spec={"size": 2})
+        self.start("unmatched")
+        self.start("db", template("db", {"volumeMounts": [{"name": "data", "mountPath": "/data"}]}), "Pending",
+                   "StatefulSet", volumeClaimTemplates=[
+                       {"metadata": {"name": "data"}, "spec": {**CLAIM, "storageClassName": "missing"}}])
+        self.assertEqual(listed(self.undo(harmless, "--dry-run")), [])
+        report = self.undo(bad, "--dry-run")
+        self.assertEqual([(pod["name"], pod["reason"]) for pod in report["pods"]], [
+            ("db-0", "was admitted after the change of Pool chosen, which affects its metadata.annotations")])
+        self.assertNotIn("staleIncomplete", report)
+
+    def test_an_operator_hides_its_template(self) -> None:
+        self.define("Quorum")
+        owner = owned_by(self.create("Quorum", "q"))
+        bad = self.change("ServiceAccount", "default", imagePullSecrets=[{"name": "wrong"}])
+        for name, spec in ("inherits", {}), ("own", {"imagePullSecrets": [{"name": "right"}]}):
+            self.create("Pod", name, {**owner, "labels": {"app": name}}, spec=template(name, **spec)["spec"])
+            self.pod(name)
+        self.assertEqual(listed(self.undo(bad, "--dry-run")), [("inherits", False)])
 
     def test_pods_wait_for_their_operator(self) -> None:
         crd = self.define("Cache")

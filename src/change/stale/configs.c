@@ -1,6 +1,7 @@
-/* Finds the containers that started with an undone value of a ConfigMap or Secret. */
+/* Finds the containers that started with an undone value of a ConfigMap, a Secret or a RuntimeClass. */
 #include "change/stale/search.h"
 
+#include "proto/object/containers.h"
 #include "proto/schema/kind_holds.h"
 
 struct read_search {
@@ -85,12 +86,12 @@ static void note_read(void *search, const struct named_reference *r)
                                                    : " through a volume");
 }
 
-static void check_containers(struct candidate *c, const char *containers, const char *statuses)
+static void check_containers(struct candidate *c, enum container_lists list)
 {
     struct mp pod = references_pod_template(c->kind->key, c->object);
-    mp_path_each(container, pod, containers) {
+    pod_each_container_in(container, mp_get(pod, "spec"), list) {
         struct read_search s = {.candidate = c};
-        mp_path_each(it, pod, statuses)
+        pod_each_container_status(it, mp_get(pod, "status"), list)
             if (values_same(mp_get(it.value, "name"), mp_get(container.value, "name")))
                 s.status = it.value;
         references_in_container(container.value, note_read, &s);
@@ -105,6 +106,14 @@ static void check_containers(struct candidate *c, const char *containers, const 
 
 void stale_check_configs(struct candidate *c)
 {
-    check_containers(c, "spec.containers", "status.containerStatuses");
-    check_containers(c, "spec.initContainers", "status.initContainerStatuses");
+    check_containers(c, CONTAINERS_REGULAR);
+    check_containers(c, CONTAINERS_INIT);
+}
+
+void stale_check_runtime(struct candidate *c)
+{
+    const struct undo_step *step = stale_step(c->search, kind_runtimeclass, c->ns,
+                                              stale_text(c->object, "spec.runtimeClassName"));
+    if (step && step_precedes_creation(step, c->object) && step_changes(step, "handler"))
+        candidate_blame(c, step, "was started with the undone handler of", "");
 }

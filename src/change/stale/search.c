@@ -1,14 +1,13 @@
 #include "change/stale/search.h"
 
 #include "kube/manifest/noise.h"
+#include "proto/object/condition.h"
+#include "proto/object/owners.h"
 #include "proto/scalar/timefmt.h"
 
 bool listed_pod_is_ready(struct mp pod)
 {
-    mp_path_each(it, pod, "status.conditions")
-        if (mp_is(mp_get(it.value, "type"), "Ready"))
-            return mp_is(mp_get(it.value, "status"), "True");
-    return false;
+    return object_condition_is_true(pod, "Ready");
 }
 
 bool listed_pod_is_active(struct mp pod)
@@ -32,20 +31,58 @@ bool listed_claim_is_empty(struct mp claim)
 
 /* ---- Objects and their owners */
 
-struct mp stale_get(struct stale_search *s, const struct kind *kind, struct str ns, struct str name)
+struct mp stale_keep(struct stale_search *s, struct str encoded)
 {
-    if (!kind || !name.n) return (struct mp){0};
+    return encoded.n ? mp_read(arena_text(s->memory, encoded), encoded.n) : (struct mp){0};
+}
+
+static void add_listed(void *list, struct mp object)
+{
+    record_list_add(list, FIELD_VALUE(NULL, object));
+}
+
+/* Reads one object, or with an empty name all of them, at most once. */
+static struct mp stale_fetch(struct stale_search *s, const struct kind *kind, struct str ns,
+                             struct str name)
+{
     if (!kind->namespaced || !ns.n) ns = STR("");
     mem_auto char *key = mem_printf("%s/%.*s/%.*s", kind->key, STR_ARGS(ns), STR_ARGS(name));
     struct mp *known = map_get(&s->fetched, key, strlen(key));
     if (known) return *known;
-    buf_auto struct buf object = BUF_INIT;
-    s->source->get(s->source, kind, arena_text(s->memory, ns), arena_text(s->memory, name),
-                   &object);
+    buf_auto struct buf value = BUF_INIT;
+    record_list_auto struct record_list all = {0};
+    const char *where = arena_text(s->memory, ns);
+    if (name.n)
+        s->source->get(s->source, kind, where, arena_text(s->memory, name), &value);
+    else if (s->source->each(s->source, kind, where, 0, add_listed, &all))
+        record_write(&value, FIELD_LIST(NULL, &all));
     known = arena_new_of(s->memory, struct mp);
-    if (object.len) *known = mp_read(arena_text(s->memory, buf_str(&object)), object.len);
+    *known = stale_keep(s, buf_str(&value));
     map_put(&s->fetched, arena_text(s->memory, str_of(key)), strlen(key), known);
     return *known;
+}
+
+struct mp stale_get(struct stale_search *s, const struct kind *kind, struct str ns, struct str name)
+{
+    return kind && name.n ? stale_fetch(s, kind, ns, name) : (struct mp){0};
+}
+
+struct mp stale_get_all(struct stale_search *s, const struct kind *kind, struct str ns)
+{
+    return stale_fetch(s, kind, ns, STR(""));
+}
+
+struct mp stale_versions(struct stale_search *s, const struct kind *kind)
+{
+    record_list_auto struct record_list all = {0};
+    struct mp current = stale_get_all(s, kind, STR(""));
+    mp_each(it, current) add_listed(&all, it.value);
+    for (const struct undo_step *i = s->steps->items; i < s->steps->items + s->steps->count; i++) {
+        if (i->action == UNDO_NONE) continue;
+        s->incomplete |= current.type == MP_END && !*i->ns;
+        if (i->wanted.type == MP_MAP && undo_step_is_of(i, kind->key)) add_listed(&all, i->wanted);
+    }
+    return stale_keep(s, record_list_end(&all).raw);
 }
 
 const struct undo_step *stale_step(const struct stale_search *s, const struct kind *kind,
@@ -148,6 +185,12 @@ bool value_contains(struct mp value, struct str text)
     mp_each(it, value)
         if (value_contains(it.value, text)) return true;
     return false;
+}
+
+bool path_is_within(struct str inner, struct str outer)
+{
+    return outer.n && inner.n >= outer.n && !memcmp(inner.p, outer.p, outer.n) &&
+           (inner.n == outer.n || inner.p[outer.n] == '.' || inner.p[outer.n] == '[');
 }
 
 struct text_trace {

@@ -14,13 +14,15 @@ struct stale_search {
     const struct undo_steps *steps;
     struct stale_source *source;
     struct arena *memory;
-    struct map fetched;     /* The results of stale_get. */
+    struct map fetched;     /* The results of stale_get and stale_get_all. */
     struct map by_uid;      /* The steps, by the UID of their current object. */
     struct map by_revision; /* The steps, by each revision that they revert. */
     struct map controllers; /* The UIDs of the controllers that have a stale pod. */
-    /* The steps that can affect pods without being named by them, followed by NULL. */
-    const struct undo_step **ambient;
-    struct stale_mutator *mutators;
+    struct admission_forks *forks;
+    struct mp
+        webhook_names; /* The mutating webhook configurations that exist before or after the undo. */
+    /* The steps in the namespaces in which those webhooks run, followed by NULL. */
+    const struct undo_step **webhook_neighbors;
     struct stale_diagnosis {
         const char *ns; /* It is empty for the whole cluster. */
         struct buf response;
@@ -64,9 +66,16 @@ static inline struct str stale_text(struct mp value, const char *path)
 
 /* --- search.c --- */
 
+/* Returns a copy of an encoded value that lives as long as the search. */
+struct mp stale_keep(struct stale_search *s, struct str encoded);
 /* Returns the current object, which lives as long as the search, or MP_END. */
 struct mp stale_get(struct stale_search *s, const struct kind *kind, struct str ns,
                     struct str name);
+/* Returns an array of the current objects, or MP_END if they cannot all be read. */
+struct mp stale_get_all(struct stale_search *s, const struct kind *kind, struct str ns);
+/* Returns an array of a cluster-scoped kind's current objects, followed by the versions that the undo writes. If the
+ * former cannot be read, an undo of any cluster-scoped object counts as incomplete. */
+struct mp stale_versions(struct stale_search *s, const struct kind *kind);
 /* Returns the step that writes this object, or NULL. */
 const struct undo_step *stale_step(const struct stale_search *s, const struct kind *kind,
                                    struct str ns, struct str name);
@@ -85,6 +94,8 @@ bool step_precedes_creation(const struct undo_step *step, struct mp object);
 bool step_left_text_in(const struct undo_step *step, struct mp value);
 /* Returns whether any string in the value contains the text. */
 bool value_contains(struct mp value, struct str text);
+/* Returns whether the first path (difference.h) is the second one, or leads to a part of it. */
+bool path_is_within(struct str inner, struct str outer);
 
 /* --- the kinds of evidence, each of which may call candidate_blame --- */
 
@@ -94,7 +105,11 @@ void stale_check_owners(struct candidate *c);
 bool stale_goes_by_itself(const struct candidate *c);
 /* A pod or a failed Job has read an undone value of a ConfigMap or Secret (configs.c). */
 void stale_check_configs(struct candidate *c);
-/* Admission control would treat the pod differently after the undo (admission.c). */
+/* The node has taken the undone handler from the pod's RuntimeClass, which leaves no trace in the pod (configs.c). */
+void stale_check_runtime(struct candidate *c);
+/* The built-in plugins or a policy would treat the pod differently after the undo (admission.c). */
 void stale_check_admission(struct candidate *c);
-/* Sets `mutators` and `ambient`. */
-void stale_prepare_admission(struct stale_search *s);
+/* A webhook would probably do so (webhooks.c). */
+void stale_check_webhooks(struct candidate *c);
+/* Sets `webhook_names` and `webhook_neighbors`. */
+void stale_prepare_webhooks(struct stale_search *s);

@@ -1,8 +1,11 @@
 /* Examines the objects that cannot be changed once they are made, which are pods, Jobs and claims, and says how each
  * stale one can be replaced. */
 #include "base/printable.h"
-#include "change/stale/search.h"
+#include "change/stale/forks.h"
+#include "proto/object/containers.h"
+#include "proto/object/owners.h"
 #include "proto/scalar/timefmt.h"
+#include "proto/schema/kind_facts.h"
 #include "proto/schema/kind_holds.h"
 
 #include <ctype.h>
@@ -88,9 +91,8 @@ static bool symptom_covers(struct mp symptom, const struct candidate *c)
 
 static bool has_restarted(struct mp pod)
 {
-    for (int i = 0; i < 2; i++)
-        mp_path_each(it, pod, i ? "status.initContainerStatuses" : "status.containerStatuses")
-            if (mp_i64(mp_get(it.value, "restartCount"), 0)) return true;
+    pod_each_container_status(it, mp_get(pod, "status"), CONTAINERS_OF_TEMPLATE)
+        if (mp_i64(mp_get(it.value, "restartCount"), 0)) return true;
     return false;
 }
 
@@ -181,7 +183,7 @@ static void add_stale_pod(struct candidate *c)
                         check_needed, c);
     /* If the template is unknown and stays as it is, a new pod reads what this one has read. */
     if (maker.kind.n && c->template.type == MP_END && !owner->step &&
-        (undo_step_is_of(c->cause, "configmaps") || undo_step_is_of(c->cause, "secrets")))
+        kind_key_has(c->cause->type->key, KIND_CONFIG))
         references_each("pods", c->object, check_needed, c);
     if (c->obstacle) {
         add_stale(c, maker, &command);
@@ -220,6 +222,8 @@ static void examine_pod(void *search, struct mp pod)
     }
     stale_check_configs(&c);
     if (!c.cause) stale_check_admission(&c);
+    if (!c.cause) stale_check_runtime(&c);
+    if (!c.cause) stale_check_webhooks(&c);
     stale_check_owners(&c);
     /* A running pod without a trace of the change may just be slow to start, like a database that replays its log. */
     c.optional |=
@@ -419,8 +423,10 @@ bool stale_find(const struct undo_steps *steps, struct stale_source *source,
     struct stale_search s = {.steps = steps, .source = source, .memory = arena_new(), .out = out};
     uint64_t first = index_steps(&s);
     if (first != UINT64_MAX) {
-        stale_prepare_admission(&s);
+        s.forks = admission_forks_new(&s);
+        stale_prepare_webhooks(&s);
         examine_all(&s, kind_pod, first, examine_pod);
+        admission_forks_free(s.forks);
         examine_all(&s, kind_job, first, examine_job);
         examine_all(&s, kind_pvc, first, examine_claim);
     }

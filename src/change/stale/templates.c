@@ -12,17 +12,11 @@ static void note_undone_path(void *ctx, const struct difference *d)
     buf_printf(&t->undone, "%.*s\n", STR_ARGS(d->path));
 }
 
-static bool is_within_path(struct str inner, struct str outer)
-{
-    return outer.n && inner.n >= outer.n && !memcmp(inner.p, outer.p, outer.n) &&
-           (inner.n == outer.n || inner.p[outer.n] == '.' || inner.p[outer.n] == '[');
-}
-
 static void match_undone_path(void *ctx, const struct difference *d)
 {
     struct template_trace *t = ctx;
     for (struct str rest = buf_str(&t->undone), path; !t->found && str_split(&rest, '\n', &path);)
-        t->found = is_within_path(path, d->path) || is_within_path(d->path, path);
+        t->found = path_is_within(path, d->path) || path_is_within(d->path, path);
 }
 
 /* Returns whether `made` differs from the restored template in a field that the step reverts. */

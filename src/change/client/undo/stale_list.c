@@ -19,6 +19,7 @@ struct client_source {
 static bool client_each(struct stale_source *s, const struct kind *kind, const char *ns,
                         uint64_t after, void (*fn)(void *ctx, struct mp object), void *ctx)
 {
+    if (kind->custom || kind == kind_secret) return false;
     const struct api_type type = api_type_of_kind(kind);
     (void)after;
     int rc = listing_each(container_of(s, struct client_source, source)->past, "", &type,
