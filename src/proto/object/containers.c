@@ -3,9 +3,9 @@
 static const struct {
     const char *in_spec, *in_status;
 } list_names[] = {
-    {"initContainers", "initContainerStatuses"},
-    {"containers", "containerStatuses"},
-    {"ephemeralContainers", "ephemeralContainerStatuses"},
+    {.in_spec = "initContainers", .in_status = "initContainerStatuses"},
+    {.in_spec = "containers", .in_status = "containerStatuses"},
+    {.in_spec = "ephemeralContainers", .in_status = "ephemeralContainerStatuses"},
 };
 
 bool container_iter_next(struct container_iter *it)
