@@ -24,7 +24,7 @@ static bool has_driver(const struct advisor *a, struct str name)
 {
     mp_each(it, a->target->drivers)
         if (str_eq(mp_str(mp_path(it.value, "metadata.name")), name)) return true;
-    return import_is_wanted(import_find(a->plan, TYPE_DRIVERS, STR(""), name));
+    return import_is_wanted(import_find(a->plan, kind_csidriver->key, STR(""), name));
 }
 
 static void advise_claim(const struct advisor *a)
@@ -103,7 +103,7 @@ static void advise_ingress(const struct advisor *a)
 {
     struct str name = mp_str(mp_path(a->item->source, "spec.ingressClassName"));
     if (!name.n) name = release_annotation(a->item->source, "kubernetes.io/ingress.class");
-    const struct import_item *class = import_find(a->plan, TYPE_INGRESS_CLASSES, STR(""), name);
+    const struct import_item *class = import_find(a->plan, kind_ingressclass->key, STR(""), name);
     if (name.n && !(class && mp_is(mp_path(class->source, "spec.controller"), INGRESS_CONTROLLER)))
         ADVISE(a,
                "is served only by a controller for the class %.*s; Logship's own class is logship",
@@ -124,7 +124,7 @@ static bool node_fits(struct mp node, struct mp spec)
 
 static void advise_placement(const struct advisor *a, struct mp spec)
 {
-    if (a->target->nodes.type != MP_ARRAY || import_is(a->item, "pods") ||
+    if (a->target->nodes.type != MP_ARRAY || import_is(a->item, kind_pod) ||
         (!mp_get(spec, "nodeSelector").count && !mp_str(mp_get(spec, "nodeName")).n))
         return;
     mp_each(it, a->target->nodes)
@@ -135,7 +135,8 @@ static void advise_placement(const struct advisor *a, struct mp spec)
 /* A namespace's Pod Security level may have been raised after the pods were admitted. */
 static void advise_pod_security(const struct advisor *a, struct mp template)
 {
-    const struct import_item *ns = import_find(a->plan, "namespaces", STR(""), str_of(a->item->ns));
+    const struct import_item *ns =
+        import_find(a->plan, kind_namespace->key, STR(""), str_of(a->item->ns));
     buf_auto struct buf why = BUF_INIT;
     struct pod_policy policy;
     if (!ns) return;
@@ -225,21 +226,21 @@ static void advise_owners(const struct advisor *a)
 }
 
 static const struct {
-    const char *type;
+    const struct kind *const *kind;
     void (*advise)(const struct advisor *a);
 } advice_rules[] = {
-    {.type = TYPE_CLAIMS, .advise = advise_claim},
-    {.type = TYPE_VOLUMES, .advise = advise_volume},
-    {.type = TYPE_STORAGE_CLASSES, .advise = advise_storage_class},
-    {.type = "services", .advise = advise_service},
-    {.type = "endpoints", .advise = advise_endpoints},
-    {.type = TYPE_INGRESSES, .advise = advise_ingress},
-    {.type = "cronjobs.batch", .advise = advise_cron_job},
-    {.type = TYPE_STATEFUL_SETS, .advise = advise_stateful_set},
-    {.type = "secrets", .advise = advise_secret},
-    {.type = TYPE_CLUSTER_BINDINGS, .advise = advise_cluster_binding},
-    {.type = TYPE_MUTATING_HOOKS, .advise = advise_mutating_hooks},
-    {.type = TYPE_CRDS, .advise = advise_crd},
+    {.kind = &kind_pvc, .advise = advise_claim},
+    {.kind = &kind_pv, .advise = advise_volume},
+    {.kind = &kind_storageclass, .advise = advise_storage_class},
+    {.kind = &kind_service, .advise = advise_service},
+    {.kind = &kind_endpoints, .advise = advise_endpoints},
+    {.kind = &kind_ingress, .advise = advise_ingress},
+    {.kind = &kind_cronjob, .advise = advise_cron_job},
+    {.kind = &kind_statefulset, .advise = advise_stateful_set},
+    {.kind = &kind_secret, .advise = advise_secret},
+    {.kind = &kind_clusterbinding, .advise = advise_cluster_binding},
+    {.kind = &kind_mutating_webhooks, .advise = advise_mutating_hooks},
+    {.kind = &kind_crd, .advise = advise_crd},
 };
 
 void import_advise(struct import_plan *p, const struct import_surroundings *target)
@@ -256,7 +257,7 @@ void import_advise(struct import_plan *p, const struct import_surroundings *targ
             advise_pod_security(&a, template);
         }
         for (size_t r = 0; r < COUNT_OF(advice_rules); r++)
-            if (import_is(i, advice_rules[r].type)) advice_rules[r].advise(&a);
+            if (import_is(i, *advice_rules[r].kind)) advice_rules[r].advise(&a);
         advise_owners(&a);
     }
 }

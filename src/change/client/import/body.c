@@ -114,12 +114,12 @@ void import_create_body(struct import_plan *p, const struct import_item *i, stru
     recreate_new_body(&i->type->api, i->source, target_uid, p, out);
     keep_local_annotations(out, (struct mp){0});
     if (i->type->traits & IMPORT_DROPS_FINALIZERS) manifest_remove(out, "metadata.finalizers");
-    if (import_is(i, TYPE_JOBS) && manifest_job_is_finished(i->source))
+    if (import_is(i, kind_job) && manifest_job_is_finished(i->source))
         body_put(out, "spec.suspend", FIELD_BOOL(NULL, true));
-    if (import_is(i, TYPE_CLAIMS)) adapt_claim(p, i, out);
-    if (import_is(i, TYPE_VOLUMES)) adapt_volume(out);
-    if (import_is(i, TYPE_STORAGE_CLASSES)) adapt_storage_class(p, i, out);
-    if (import_is(i, "nodes")) adapt_node(i, out);
+    if (import_is(i, kind_pvc)) adapt_claim(p, i, out);
+    if (import_is(i, kind_pv)) adapt_volume(out);
+    if (import_is(i, kind_storageclass)) adapt_storage_class(p, i, out);
+    if (import_is(i, kind_node)) adapt_node(i, out);
 }
 
 void import_update_body(struct import_plan *p, const struct import_item *i, struct mp live,
@@ -129,9 +129,9 @@ void import_update_body(struct import_plan *p, const struct import_item *i, stru
     import_create_body(p, i, &created);
     recreate_changed_body(&i->type->api, mp_read_buf(&created), live, out);
     keep_local_annotations(out, live);
-    if (import_is(i, TYPE_JOBS) && manifest_job_is_finished(i->source))
+    if (import_is(i, kind_job) && manifest_job_is_finished(i->source))
         manifest_set(out, "spec.suspend", mp_path(live, "spec.suspend"));
-    if (import_is(i, TYPE_CLAIMS) && !mp_path(i->source, "spec.storageClassName").type)
+    if (import_is(i, kind_pvc) && !mp_path(i->source, "spec.storageClassName").type)
         manifest_set(out, "spec.storageClassName", mp_path(live, "spec.storageClassName"));
 }
 

@@ -117,7 +117,7 @@ int import_send(struct session *s, struct import_write *w, struct session_answer
                                           .warnings = &w->warnings};
         int rc = session_fetch(s, &call, out, err);
         if (ends_import(out->status, true)) return rc;
-        if (out->status < 400 || patches || !import_is(i, "services") ||
+        if (out->status < 400 || patches || !import_is(i, kind_service) ||
             !import_drop_address(&w->body, mp_read_buf(&out->packed), &w->dropped))
             return 0;
     }
@@ -134,7 +134,7 @@ static bool contains(struct str text, struct str part)
 
 static bool reveals_secret(const struct import_item *i, struct str text)
 {
-    if (!i || !import_is(i, "secrets")) return false;
+    if (!i || !import_is(i, kind_secret)) return false;
     mp_each(it, mp_get(i->source, "data")) {
         buf_auto struct buf value = BUF_INIT;
         if (!base64_decode(mp_str(it.value), &value) || contains(text, mp_str(it.value)))
@@ -151,7 +151,7 @@ static bool reveals_secret(const struct import_item *i, struct str text)
  * missing namespaces are shown for a Secret. */
 static bool may_show(const struct import_item *i, int status, struct str message)
 {
-    if (!i || !import_is(i, "secrets")) return true;
+    if (!i || !import_is(i, kind_secret)) return true;
     return (status == 403 || status == 404) && !contains(message, STR("webhook")) &&
            !contains(message, STR("Policy")) && !reveals_secret(i, message);
 }
@@ -181,7 +181,7 @@ void import_note_write(struct import_plan *p, const struct import_write *w)
                                 w->dropped.data));
     for (struct str rest = buf_str(&w->warnings), line;
          w->warnings.len && str_split(&rest, '\n', &line);) {
-        if (line.n && import_is(w->item, "secrets")) line = STR(WITHHELD);
+        if (line.n && import_is(w->item, kind_secret)) line = STR(WITHHELD);
         if (line.n)
             import_note(&p->advice, w->item, import_text(p, "warning: %.*s", STR_ARGS(line)));
     }

@@ -56,9 +56,9 @@ static void choose_linked(struct chooser *c, struct map *m, struct str key)
 struct mp import_next_called_service(const struct import_item *i, uint32_t *at)
 {
     struct mp hooks = mp_get(i->source, "webhooks"), service = {0};
-    if (import_is(i, TYPE_API_SERVICES) || import_is(i, TYPE_CRDS)) {
-        const char *path = import_is(i, TYPE_CRDS) ? "spec.conversion.webhook.clientConfig.service"
-                                                   : "spec.service";
+    if (import_is(i, kind_apiservice) || import_is(i, kind_crd)) {
+        const char *path = import_is(i, kind_crd) ? "spec.conversion.webhook.clientConfig.service"
+                                                  : "spec.service";
         if (!(*at)++) service = mp_path(i->source, path);
     } else if (i->type->traits & IMPORT_CALLS_SERVICE && hooks.type == MP_ARRAY) {
         while (service.type != MP_MAP && *at < hooks.count)
@@ -78,7 +78,7 @@ struct referrer {
 static void need_named(void *ctx, const struct named_reference *r)
 {
     const struct referrer *from = ctx;
-    struct str ns = str_of(strcmp(r->resource, TYPE_ROLES) ? "" : from->item->ns);
+    struct str ns = str_of(strcmp(r->resource, kind_role->key) ? "" : from->item->ns);
     choose(from->chooser, import_find(from->chooser->plan, r->resource, ns, r->name));
 }
 
@@ -87,7 +87,7 @@ static void need_aggregated_roles(struct chooser *c, struct mp label_selector)
     struct selector *selector = NULL;
     if (selector_from_doc(label_selector, &selector, NULL)) return;
     const struct item_link *l =
-        map_get(&c->by_type, TYPE_CLUSTER_ROLES, strlen(TYPE_CLUSTER_ROLES));
+        map_get(&c->by_type, kind_clusterrole->key, strlen(kind_clusterrole->key));
     for (; l; l = l->next)
         if (selector_matches(selector, mp_path(l->item->source, "metadata.labels")))
             choose(c, l->item);
@@ -108,7 +108,7 @@ static void need_for_role(struct chooser *c, const struct import_item *i)
 static void choose_released_crd(void *ctx, struct str name)
 {
     struct chooser *c = ctx;
-    struct import_item *crd = import_find(c->plan, TYPE_CRDS, STR(""), name);
+    struct import_item *crd = import_find(c->plan, kind_crd->key, STR(""), name);
     choose(c, crd);
     if (import_is_wanted(crd)) choose_linked(c, &c->by_type, name);
 }
@@ -133,20 +133,20 @@ static void need_referenced(struct chooser *c, struct mp value)
 
 static void follow_needs(struct chooser *c, const struct import_item *i)
 {
-    choose_named(c, "namespaces", str_of(i->ns));
+    choose_named(c, kind_namespace->key, str_of(i->ns));
     references_each(i->type->api.key, i->source, need_named, &(struct referrer){c, i});
     if (i->type->is_custom) {
-        choose_named(c, TYPE_CRDS, str_of(i->type->api.key));
+        choose_named(c, kind_crd->key, str_of(i->type->api.key));
         need_referenced(c, mp_get(i->source, "spec"));
     }
-    if (import_is(i, TYPE_CLAIMS)) choose(c, import_bound_to(c->plan, i));
-    if (import_is(i, TYPE_ROLES) || import_is(i, TYPE_CLUSTER_ROLES)) need_for_role(c, i);
-    if (import_is(i, TYPE_CRDS) && import_is_released(c->plan, i->source))
+    if (import_is(i, kind_pvc)) choose(c, import_bound_to(c->plan, i));
+    if (import_is(i, kind_role) || import_is(i, kind_clusterrole)) need_for_role(c, i);
+    if (import_is(i, kind_crd) && import_is_released(c->plan, i->source))
         choose_released_crd(c, str_of(i->name));
-    if (import_is(i, "secrets") || import_is(i, "configmaps")) need_for_record(c, i);
+    if (import_is(i, kind_secret) || import_is(i, kind_configmap)) need_for_record(c, i);
     mp_each(it, mp_path(i->source, "metadata.ownerReferences")) {
         struct import_item *owner = import_find_owner(c->plan, it.value);
-        if (owner && !import_is(owner, "nodes")) choose(c, owner);
+        if (owner && !import_is(owner, kind_node)) choose(c, owner);
     }
 }
 
@@ -166,17 +166,18 @@ static bool is_imported_subject(const struct import_plan *p, const struct import
     } else if (!mp_is(mp_get(subject, "kind"), "ServiceAccount")) {
         return false;
     }
-    return import_is_wanted(import_find(p, TYPE_ACCOUNTS, ns.n ? ns : str_of(binding->ns), name));
+    return import_is_wanted(
+        import_find(p, kind_serviceaccount->key, ns.n ? ns : str_of(binding->ns), name));
 }
 
 static bool serves_imported(const struct import_plan *p, const struct import_item *i)
 {
     struct mp service;
     for (uint32_t at = 0; (service = import_next_called_service(i, &at)).type != MP_END;)
-        if (import_is_wanted(import_find(p, "services", mp_str(mp_get(service, "namespace")),
+        if (import_is_wanted(import_find(p, kind_service->key, mp_str(mp_get(service, "namespace")),
                                          mp_str(mp_get(service, "name")))))
             return true;
-    if (!import_is(i, TYPE_CLUSTER_BINDINGS) && !import_is(i, TYPE_ROLE_BINDINGS))
+    if (!import_is(i, kind_clusterbinding) && !import_is(i, kind_binding))
         return import_is_wanted(import_history_owner(p, i));
     mp_each(it, mp_get(i->source, "subjects"))
         if (is_imported_subject(p, i, it.value)) return true;
@@ -188,13 +189,13 @@ static bool serves_imported(const struct import_plan *p, const struct import_ite
 /* The roles and bindings of kube-system are selected only if an imported object needs them. */
 static bool is_requested(const struct import_plan *p, const struct import_item *i)
 {
-    bool is_system_role = !strcmp(i->ns, "kube-system") &&
-                          (import_is(i, TYPE_ROLES) || import_is(i, TYPE_ROLE_BINDINGS));
+    bool is_system_role =
+        !strcmp(i->ns, "kube-system") && (import_is(i, kind_role) || import_is(i, kind_binding));
     /* A workload passes its annotations on to its revisions, which follow the workload instead. */
     bool is_released = import_is_released(p, i->source) && !import_history_owner(p, i);
     return i->is_included || is_released ||
            (!is_system_role &&
-            import_has_namespace(p, str_of(import_is(i, "namespaces") ? i->name : i->ns)));
+            import_has_namespace(p, str_of(import_is(i, kind_namespace) ? i->name : i->ns)));
 }
 
 static void index_item(struct chooser *c, struct import_item *i)
@@ -202,7 +203,7 @@ static void index_item(struct chooser *c, struct import_item *i)
     i->is_included = import_matches_pattern(c->plan, i, false);
     import_matches_pattern(c->plan, i, true);
     if (*i->ns) return;
-    if (import_is(i, TYPE_CRDS))
+    if (import_is(i, kind_crd))
         link_add(c, &c->crds_by_group, mp_str(mp_path(i->source, "spec.group")), i);
     link_add(c, &c->by_type, str_of(i->type->api.key), i);
     if (i->type->is_custom)

@@ -50,7 +50,7 @@ static void find_changes(const struct import_item *i, struct mp live, struct mp 
 static bool is_targets_own(const struct import_plan *p, const struct import_item *i, struct mp live)
 {
     return i->type->traits & IMPORT_INFRASTRUCTURE ||
-           (import_is(i, TYPE_CRDS) && !import_is_released(p, i->source) && !i->is_included &&
+           (import_is(i, kind_crd) && !import_is_released(p, i->source) && !i->is_included &&
             mp_is(mp_path(live, "spec.group"), "gateway.networking.k8s.io") &&
             !mp_path(live, "metadata.managedFields").count);
 }
@@ -58,8 +58,8 @@ static bool is_targets_own(const struct import_plan *p, const struct import_item
 /* A namespace and its default ServiceAccount often exist before an import, without any content of their own. */
 static bool may_complete(const struct import_item *i)
 {
-    return import_is(i, "namespaces") ||
-           (import_is(i, TYPE_ACCOUNTS) && !strcmp(i->name, "default"));
+    return import_is(i, kind_namespace) ||
+           (import_is(i, kind_serviceaccount) && !strcmp(i->name, "default"));
 }
 
 static void decide_difference(struct import_plan *p, struct import_item *i, struct mp live,
@@ -139,7 +139,7 @@ static void validate_custom(struct inspection *n, const struct import_item *crd,
 static void inspect_unserved(struct inspection *n, struct import_item *i)
 {
     const struct import_item *crd =
-        import_find(n->plan, TYPE_CRDS, STR(""), str_of(i->type->api.key));
+        import_find(n->plan, kind_crd->key, STR(""), str_of(i->type->api.key));
     bool is_coming = crd && (crd->action == IMPORT_CREATE || crd->action == IMPORT_UPDATE ||
                              crd->action == IMPORT_FINISH || crd->action == IMPORT_SAME);
     if (is_coming)
@@ -175,7 +175,7 @@ static int try_create(struct inspection *n, struct import_item *i, bool has_name
     /* A 403 or 404 may be about another object that the import creates first, such as a pod's account. */
     bool is_unclear = answer.status == 404 || answer.status == 409 ||
                       (w.ns && (answer.status == 403 || is_denied)) ||
-                      (answer.status == 403 && import_is(i, "pods") && !is_denied);
+                      (answer.status == 403 && import_is(i, kind_pod) && !is_denied);
     i->is_readdressed = w.dropped.len;
     if (answer.status >= 400 && !is_unclear) {
         decide(i, IMPORT_REJECTED, import_rejection(n->plan, i, &answer));
@@ -192,7 +192,8 @@ static int try_create(struct inspection *n, struct import_item *i, bool has_name
 static int inspect_item(struct inspection *n, struct import_item *i, struct error *err)
 {
     session_answer_auto struct session_answer live = {.status = 404};
-    const struct import_item *ns = import_find(n->plan, "namespaces", STR(""), str_of(i->ns)),
+    const struct import_item *ns =
+                                 import_find(n->plan, kind_namespace->key, STR(""), str_of(i->ns)),
                              *workload = import_history_owner(n->plan, i);
     bool has_namespace = !ns || ns->action != IMPORT_CREATE;
     if (ns && ns->action == IMPORT_REJECTED && !ns->uid) {

@@ -12,7 +12,7 @@ enum { OWNER_DEPTH_MAX = 16 };
 static bool pattern_matches(const struct import_plan *p, const struct import_pattern *pattern,
                             const struct import_item *i)
 {
-    if (!import_is(i, pattern->type)) return false;
+    if (strcmp(i->type->api.key, pattern->type) != 0) return false;
     if (pattern->name && strcmp(pattern->name, i->name) != 0) return false;
     if (pattern->ns) return strcmp(pattern->ns, i->ns) == 0;
     return pattern->excludes || !*i->ns || import_has_namespace(p, str_of(i->ns));
@@ -36,31 +36,33 @@ bool import_is_released(const struct import_plan *p, struct mp object)
 
 bool import_is_built_in(const struct import_item *i)
 {
-    /* A NULL type or namespace matches all, and a name matches as a prefix if it ends with a dash or a colon. */
+    /* A NULL namespace matches all, and a name matches as a prefix if it ends with a dash or a colon. */
     static const struct {
-        const char *type, *ns, *name;
+        const struct kind *const *kind;
+        const char *ns, *name;
     } objects[] = {
-        {.type = "configmaps", .name = "kube-root-ca.crt"},
-        {.type = "configmaps", .ns = "kube-system", .name = "extension-apiserver-authentication"},
-        {.type = "clustertrustbundles.certificates.k8s.io",
-         .name = "kubernetes.io:kube-apiserver-serving:"},
-        {.type = "priorityclasses.scheduling.k8s.io", .name = "system-"},
-        {.type = "namespaces", .name = "kube-system"},
-        {.type = "namespaces", .name = "kube-public"},
-        {.type = "namespaces", .name = "kube-node-lease"},
-        {.type = "services", .ns = "default", .name = "kubernetes"},
-        {.type = "endpoints", .ns = "default", .name = "kubernetes"},
-        {.type = "endpointslices.discovery.k8s.io", .ns = "default", .name = "kubernetes"},
-        {.type = "services", .ns = "kube-system", .name = "kube-dns"},
+        {.kind = &kind_configmap, .name = "kube-root-ca.crt"},
+        {.kind = &kind_configmap,
+         .ns = "kube-system",
+         .name = "extension-apiserver-authentication"},
+        {.kind = &kind_trustbundle, .name = "kubernetes.io:kube-apiserver-serving:"},
+        {.kind = &kind_priorityclass, .name = "system-"},
+        {.kind = &kind_namespace, .name = "kube-system"},
+        {.kind = &kind_namespace, .name = "kube-public"},
+        {.kind = &kind_namespace, .name = "kube-node-lease"},
+        {.kind = &kind_service, .ns = "default", .name = "kubernetes"},
+        {.kind = &kind_endpoints, .ns = "default", .name = "kubernetes"},
+        {.kind = &kind_endpointslice, .ns = "default", .name = "kubernetes"},
+        {.kind = &kind_service, .ns = "kube-system", .name = "kube-dns"},
     };
     for (size_t k = 0; k < COUNT_OF(objects); k++) {
         const char *name = objects[k].name;
-        if (import_is(i, objects[k].type) && (!objects[k].ns || !strcmp(objects[k].ns, i->ns)) &&
+        if (import_is(i, *objects[k].kind) && (!objects[k].ns || !strcmp(objects[k].ns, i->ns)) &&
             (strchr("-:", name[strlen(name) - 1]) ? str_starts(str_of(i->name), name)
                                                   : !strcmp(name, i->name)))
             return true;
     }
-    if (import_is(i, TYPE_API_SERVICES)) return mp_path(i->source, "spec.service").type != MP_MAP;
+    if (import_is(i, kind_apiservice)) return mp_path(i->source, "spec.service").type != MP_MAP;
     return release_label(i->source, "kubernetes.io/bootstrapping").n ||
            release_annotation(i->source, "apf.kubernetes.io/autoupdate-spec").n;
 }
@@ -89,7 +91,8 @@ static const char *omit_job(const struct import_item *i)
 
 static const char *omit_endpoints(struct import_plan *p, const struct import_item *i)
 {
-    const struct import_item *service = import_find(p, "services", str_of(i->ns), str_of(i->name));
+    const struct import_item *service =
+        import_find(p, kind_service->key, str_of(i->ns), str_of(i->name));
     bool has_selector = service && mp_path(service->source, "spec.selector").count;
     bool is_managed = release_label(i->source, "endpoints.kubernetes.io/managed-by").n;
     return has_selector || (is_managed && !service) ? "derived from their Services" : NULL;
@@ -113,7 +116,8 @@ static const char *omit_secret(struct import_plan *p, const struct import_item *
         return "bootstrap tokens of the source";
     struct str name = release_annotation(i->source, "kubernetes.io/service-account.name");
     if (!import_is_token(i) || !manifest_is_token_name(str_of(i->name), name)) return NULL;
-    const struct import_item *account = import_find(p, TYPE_ACCOUNTS, str_of(i->ns), name);
+    const struct import_item *account =
+        import_find(p, kind_serviceaccount->key, str_of(i->ns), name);
     if (!account) return NULL;
     mp_each(it, mp_get(account->source, "secrets"))
         if (mp_is(mp_get(it.value, "name"), i->name)) return "tokens that the source generated";
@@ -136,15 +140,15 @@ static const char *omit_volume(struct import_plan *p, const struct import_item *
 
 static const char *omit_by_type(struct import_plan *p, const struct import_item *i)
 {
-    if (import_is(i, "pods")) return omit_pod(i);
-    if (import_is(i, TYPE_JOBS)) return omit_job(i);
-    if (import_is(i, "endpoints")) return omit_endpoints(p, i);
-    if (import_is(i, "endpointslices.discovery.k8s.io")) return omit_slice(i);
-    if (import_is(i, "leases.coordination.k8s.io")) return omit_lease(p, i);
-    if (import_is(i, "secrets")) return omit_secret(p, i);
-    if (import_is(i, TYPE_VOLUMES)) return omit_volume(p, i);
-    bool is_snapshot = import_is(i, "volumesnapshots.snapshot.storage.k8s.io") ||
-                       import_is(i, "volumesnapshotcontents.snapshot.storage.k8s.io");
+    if (import_is(i, kind_pod)) return omit_pod(i);
+    if (import_is(i, kind_job)) return omit_job(i);
+    if (import_is(i, kind_endpoints)) return omit_endpoints(p, i);
+    if (import_is(i, kind_endpointslice)) return omit_slice(i);
+    if (import_is(i, kind_lease)) return omit_lease(p, i);
+    if (import_is(i, kind_secret)) return omit_secret(p, i);
+    if (import_is(i, kind_pv)) return omit_volume(p, i);
+    bool is_snapshot = !strcmp(i->type->api.key, "volumesnapshots.snapshot.storage.k8s.io") ||
+                       !strcmp(i->type->api.key, "volumesnapshotcontents.snapshot.storage.k8s.io");
     return is_snapshot && !i->is_included ? "a copy would take a new snapshot" : NULL;
 }
 
@@ -163,8 +167,8 @@ static bool is_system_part(const struct import_plan *p, const struct import_item
 {
     return !strcmp(i->ns, "kube-system") && import_has_namespace(p, STR("kube-system")) &&
            !i->is_included && !import_is_released(p, i->source) &&
-           !helm_record_release(i->source).n && !import_is(i, TYPE_ROLES) &&
-           !import_is(i, TYPE_ROLE_BINDINGS) && object_controller(i->source).type == MP_END;
+           !helm_record_release(i->source).n && !import_is(i, kind_role) &&
+           !import_is(i, kind_binding) && object_controller(i->source).type == MP_END;
 }
 
 static const char *omit_at_depth(struct import_plan *p, const struct import_item *i, unsigned depth)

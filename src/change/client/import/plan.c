@@ -2,7 +2,6 @@
 
 #include "base/mem.h"
 #include "proto/record/record.h"
-#include "proto/schema/schema.h"
 
 #define ADMISSION ".admissionregistration.k8s.io"
 
@@ -18,47 +17,49 @@ static const struct {
     unsigned traits;
 } known_types[] = {
     {.key = "namespaces"},
-    {.key = TYPE_CRDS},
+    {.key = "customresourcedefinitions.apiextensions.k8s.io"},
     {.key = "nodes", .traits = IMPORT_INFRASTRUCTURE | IMPORT_DROPS_FINALIZERS},
     {.key = "priorityclasses.scheduling.k8s.io"},
     {.key = "runtimeclasses.node.k8s.io", .traits = IMPORT_INFRASTRUCTURE},
     {.key = "deviceclasses.resource.k8s.io", .traits = IMPORT_INFRASTRUCTURE},
     {.key = "devicetaintrules.resource.k8s.io", .traits = IMPORT_INFRASTRUCTURE},
-    {.key = TYPE_DRIVERS, .traits = IMPORT_INFRASTRUCTURE},
-    {.key = TYPE_STORAGE_CLASSES, .traits = IMPORT_INFRASTRUCTURE},
-    {.key = TYPE_INGRESS_CLASSES, .traits = IMPORT_INFRASTRUCTURE},
+    {.key = "csidrivers.storage.k8s.io", .traits = IMPORT_INFRASTRUCTURE},
+    {.key = "storageclasses.storage.k8s.io", .traits = IMPORT_INFRASTRUCTURE},
+    {.key = "ingressclasses.networking.k8s.io", .traits = IMPORT_INFRASTRUCTURE},
     {.key = "gatewayclasses.gateway.networking.k8s.io", .traits = IMPORT_INFRASTRUCTURE},
-    {.key = TYPE_ACCOUNTS},
-    {.key = TYPE_CLUSTER_ROLES},
-    {.key = TYPE_ROLES},
-    {.key = TYPE_CLUSTER_BINDINGS},
-    {.key = TYPE_ROLE_BINDINGS},
+    {.key = "serviceaccounts"},
+    {.key = "clusterroles.rbac.authorization.k8s.io"},
+    {.key = "roles.rbac.authorization.k8s.io"},
+    {.key = "clusterrolebindings.rbac.authorization.k8s.io"},
+    {.key = "rolebindings.rbac.authorization.k8s.io"},
     {.key = "networkpolicies.networking.k8s.io"},
     {.key = "secrets"},
     {.key = "configmaps"},
-    {.key = TYPE_VOLUMES, .traits = IMPORT_DROPS_FINALIZERS},
-    {.key = TYPE_CLAIMS, .traits = IMPORT_DROPS_FINALIZERS},
+    {.key = "persistentvolumes", .traits = IMPORT_DROPS_FINALIZERS},
+    {.key = "persistentvolumeclaims", .traits = IMPORT_DROPS_FINALIZERS},
     {.key = "services", .traits = IMPORT_DROPS_FINALIZERS},
     {.key = "endpoints"},
-    {.key = TYPE_INGRESSES, .traits = IMPORT_DROPS_FINALIZERS},
+    {.key = "ingresses.networking.k8s.io", .traits = IMPORT_DROPS_FINALIZERS},
     {.key = "limitranges"},
     {.key = NULL},
     {.key = "controllerrevisions.apps", .traits = IMPORT_HISTORY},
     {.key = "replicasets.apps", .traits = IMPORT_HISTORY | IMPORT_WORKLOAD},
     {.key = "replicationcontrollers", .traits = IMPORT_WORKLOAD},
     {.key = "deployments.apps", .traits = IMPORT_WORKLOAD},
-    {.key = TYPE_STATEFUL_SETS, .traits = IMPORT_WORKLOAD},
+    {.key = "statefulsets.apps", .traits = IMPORT_WORKLOAD},
     {.key = "daemonsets.apps", .traits = IMPORT_WORKLOAD},
     {.key = "pods", .traits = IMPORT_WORKLOAD},
-    {.key = TYPE_JOBS, .traits = IMPORT_WORKLOAD},
+    {.key = "jobs.batch", .traits = IMPORT_WORKLOAD},
     {.key = "cronjobs.batch", .traits = IMPORT_WORKLOAD},
     {.key = "horizontalpodautoscalers.autoscaling"},
     {.key = "resourcequotas"},
     {.key = "mutatingadmissionpolicybindings" ADMISSION},
     {.key = "validatingadmissionpolicybindings" ADMISSION},
-    {.key = TYPE_API_SERVICES, .traits = IMPORT_CALLS_SERVICE},
-    {.key = TYPE_MUTATING_HOOKS, .traits = IMPORT_CALLS_SERVICE},
-    {.key = TYPE_VALIDATING_HOOKS, .traits = IMPORT_CALLS_SERVICE},
+    {.key = "apiservices.apiregistration.k8s.io", .traits = IMPORT_CALLS_SERVICE},
+    {.key = "mutatingwebhookconfigurations.admissionregistration.k8s.io",
+     .traits = IMPORT_CALLS_SERVICE},
+    {.key = "validatingwebhookconfigurations.admissionregistration.k8s.io",
+     .traits = IMPORT_CALLS_SERVICE},
     {.key = "events", .traits = IMPORT_NEVER},
     {.key = "events.events.k8s.io", .traits = IMPORT_NEVER},
     /* These are the same objects as those of networking.k8s.io. */
@@ -197,15 +198,15 @@ struct import_item *import_history_owner(const struct import_plan *p, const stru
 
 struct import_item *import_bound_to(const struct import_plan *p, const struct import_item *i)
 {
-    if (import_is(i, TYPE_CLAIMS))
-        return import_find(p, TYPE_VOLUMES, STR(""), mp_str(mp_path(i->source, "spec.volumeName")));
-    if (!import_is(i, TYPE_VOLUMES)) return NULL;
+    if (import_is(i, kind_pvc))
+        return import_find(p, kind_pv->key, STR(""), mp_str(mp_path(i->source, "spec.volumeName")));
+    if (!import_is(i, kind_pv)) return NULL;
     return import_find_owner(p, mp_path(i->source, "spec.claimRef"));
 }
 
-bool import_is(const struct import_item *i, const char *type)
+bool import_is(const struct import_item *i, const struct kind *kind)
 {
-    return strcmp(i->type->api.key, type) == 0;
+    return strcmp(i->type->api.key, kind->key) == 0;
 }
 
 bool import_is_wanted(const struct import_item *i)
@@ -215,6 +216,6 @@ bool import_is_wanted(const struct import_item *i)
 
 bool import_is_token(const struct import_item *i)
 {
-    return import_is(i, "secrets") &&
+    return import_is(i, kind_secret) &&
            mp_is(mp_get(i->source, "type"), "kubernetes.io/service-account-token");
 }

@@ -7,28 +7,11 @@
 
 #include "base/map.h"
 #include "client/catalog.h"
+#include "proto/schema/schema.h"
 
 /* The field manager of the import's own writes. The last write to an object replaces it with the source's managers, so
  * an object that still has this manager was left unfinished by an earlier import. */
 #define IMPORT_MANAGER "logship-import"
-
-#define TYPE_ACCOUNTS         "serviceaccounts"
-#define TYPE_API_SERVICES     "apiservices.apiregistration.k8s.io"
-#define TYPE_CLAIMS           "persistentvolumeclaims"
-#define TYPE_CLUSTER_BINDINGS "clusterrolebindings.rbac.authorization.k8s.io"
-#define TYPE_CLUSTER_ROLES    "clusterroles.rbac.authorization.k8s.io"
-#define TYPE_CRDS             "customresourcedefinitions.apiextensions.k8s.io"
-#define TYPE_DRIVERS          "csidrivers.storage.k8s.io"
-#define TYPE_INGRESS_CLASSES  "ingressclasses.networking.k8s.io"
-#define TYPE_INGRESSES        "ingresses.networking.k8s.io"
-#define TYPE_JOBS             "jobs.batch"
-#define TYPE_MUTATING_HOOKS   "mutatingwebhookconfigurations.admissionregistration.k8s.io"
-#define TYPE_ROLE_BINDINGS    "rolebindings.rbac.authorization.k8s.io"
-#define TYPE_ROLES            "roles.rbac.authorization.k8s.io"
-#define TYPE_STATEFUL_SETS    "statefulsets.apps"
-#define TYPE_STORAGE_CLASSES  "storageclasses.storage.k8s.io"
-#define TYPE_VALIDATING_HOOKS "validatingwebhookconfigurations.admissionregistration.k8s.io"
-#define TYPE_VOLUMES          "persistentvolumes"
 
 /* The properties of a resource type that matter to an import. */
 enum import_trait {
@@ -143,7 +126,7 @@ struct import_item *import_history_owner(const struct import_plan *p, const stru
 /* Returns the volume of a bound claim, or the claim of a bound volume. */
 struct import_item *import_bound_to(const struct import_plan *p, const struct import_item *i);
 
-bool import_is(const struct import_item *i, const char *type);
+bool import_is(const struct import_item *i, const struct kind *kind);
 /* Returns whether the object is meant to exist in the target in the end. `i` may be NULL. */
 bool import_is_wanted(const struct import_item *i);
 bool import_is_token(const struct import_item *i); /* Recognizes a ServiceAccount's token Secret. */

@@ -61,7 +61,7 @@ static void put_group(const struct import_item *const *items, size_t count, bool
 /* The source's namespaced objects and its built-in ones would drown out the rest. */
 static bool is_worth_offering(const struct import_item *i)
 {
-    return !*i->ns && !import_is(i, "namespaces") && !import_is(i, "nodes") &&
+    return !*i->ns && !import_is(i, kind_namespace) && !import_is(i, kind_node) &&
            !import_is_built_in(i);
 }
 

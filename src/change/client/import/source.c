@@ -61,7 +61,7 @@ static const char *version_name(const struct api_type *t)
 
 static bool is_storage_version(const struct import_plan *p, const struct api_type *t)
 {
-    const struct import_item *crd = import_find(p, TYPE_CRDS, STR(""), str_of(t->key));
+    const struct import_item *crd = import_find(p, kind_crd->key, STR(""), str_of(t->key));
     if (!crd) return false;
     mp_each(it, mp_path(crd->source, "spec.versions"))
         if (mp_is(mp_get(it.value, "name"), version_name(t)))
@@ -177,7 +177,7 @@ static int read_elsewhere(struct type_reader *r, bool has_read_all, struct error
 {
     const char *key = r->type->api.key;
     int rc = has_read_all ? 0 : read_list(r, NULL, "app.kubernetes.io/managed-by=Helm", err);
-    if (!rc && (!strcmp(key, TYPE_ROLES) || !strcmp(key, TYPE_ROLE_BINDINGS)))
+    if (!rc && (!strcmp(key, kind_role->key) || !strcmp(key, kind_binding->key)))
         rc = read_list(r, "kube-system", NULL, err);
     for (size_t k = 0; !rc && k < r->plan->options.pattern_count; k++) {
         const struct import_pattern *pattern = &r->plan->options.patterns[k];
@@ -213,7 +213,7 @@ static int read_cluster_scoped(struct type_reader *r, unsigned *hidden, struct e
 static bool is_aggregated(const struct import_plan *p, const struct import_type *t)
 {
     mem_auto char *name = mem_printf("%s.%s", version_name(&t->api), t->api.group);
-    const struct import_item *service = import_find(p, TYPE_API_SERVICES, STR(""), str_of(name));
+    const struct import_item *service = import_find(p, kind_apiservice->key, STR(""), str_of(name));
     return service && mp_path(service->source, "spec.service").type == MP_MAP;
 }
 
@@ -249,11 +249,11 @@ int import_read_types(struct import_plan *p, struct session *source, struct sess
     if (rc) return error_wrap(err, rc, "the target");
     choose_versions(p, of_source, of_target);
     rc = resolve_patterns(p, of_source, err);
-    if (!rc) rc = read_type(p, source, type_called(p, TYPE_API_SERVICES), &hidden, err);
-    if (!rc) rc = read_type(p, source, type_called(p, TYPE_CRDS), &hidden, err);
+    if (!rc) rc = read_type(p, source, type_called(p, kind_apiservice->key), &hidden, err);
+    if (!rc) rc = read_type(p, source, type_called(p, kind_crd->key), &hidden, err);
     /* The CRDs are known now, and with them the storage versions. */
     if (!rc) choose_versions(p, of_source, of_target);
-    if (!rc && !type_called(p, "namespaces"))
+    if (!rc && !type_called(p, kind_namespace->key))
         return error_set(err, E_INVALID, "the source serves no namespaces");
     return rc;
 }
@@ -282,7 +282,7 @@ static int read_namespace(struct import_plan *p, struct session *source, const c
 {
     session_answer_auto struct session_answer answer = {0};
     buf_auto struct buf path = BUF_INIT;
-    struct import_type *t = type_called(p, "namespaces");
+    struct import_type *t = type_called(p, kind_namespace->key);
     type_path(&t->api, NULL, name, &path);
     int rc = import_get(source, path.data, &answer, err);
     if (rc) return rc;
@@ -317,7 +317,7 @@ int import_read_objects(struct import_plan *p, struct session *source, struct er
     for (size_t at = 0; !rc && (name = map_next(&p->namespaces, &at));)
         rc = read_namespace(p, source, name, err);
     for (size_t at = 0; !rc && (t = map_next(&p->types, &at));)
-        if (strcmp(t->api.key, TYPE_CRDS) != 0 && strcmp(t->api.key, TYPE_API_SERVICES) != 0)
+        if (strcmp(t->api.key, kind_crd->key) != 0 && strcmp(t->api.key, kind_apiservice->key) != 0)
             rc = read_type(p, source, t, &hidden, err);
     if (hidden)
         import_note(

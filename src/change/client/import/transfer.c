@@ -59,7 +59,7 @@ static int patch(struct transfer *t, struct import_item *i, const char *subresou
  * Kubernetes' own groups describe one cluster, and a status that the target's operator has written is newer. */
 static bool needs_status(const struct import_item *i, struct mp live)
 {
-    if (import_is(i, TYPE_JOBS))
+    if (import_is(i, kind_job))
         return manifest_job_is_finished(i->source) && !manifest_job_is_finished(live) &&
                mp_bool(mp_path(live, "spec.suspend"), false);
     if (!i->type->is_custom || str_ends(str_of(i->type->api.group), ".k8s.io") ||
@@ -91,7 +91,7 @@ static int write_links(struct transfer *t, struct import_item *i, struct session
         struct mp object = mp_read_buf(&live->packed), metadata = mp_get(object, "metadata");
         import_owner_references(t->plan, i, object, &owners);
         bool links = mp_read_buf(&owners).count != mp_get(metadata, "ownerReferences").count;
-        bool resumes = import_is(i, TYPE_JOBS) && manifest_job_is_finished(object) &&
+        bool resumes = import_is(i, kind_job) && manifest_job_is_finished(object) &&
                        mp_bool(mp_path(object, "spec.suspend"), false) &&
                        !mp_bool(mp_path(i->source, "spec.suspend"), false);
         if (!links && !resumes) return 0;
@@ -191,7 +191,8 @@ static int post(struct transfer *t, struct import_write *w, struct session_answe
                 struct error *err)
 {
     struct import_type *type = w->item->type;
-    const struct import_item *crd = import_find(t->plan, TYPE_CRDS, STR(""), str_of(type->api.key));
+    const struct import_item *crd =
+        import_find(t->plan, kind_crd->key, STR(""), str_of(type->api.key));
     bool is_coming = !type->is_served && !type->is_missing && crd && crd->uid;
     import_create_body(t->plan, w->item, &w->body);
     int rc = 0;
