@@ -100,6 +100,28 @@ static void objects_are_chosen_by_their_state(void **state)
             fail_msg("%s: %d", cases[i].yaml, items[i]->action);
 }
 
+static void objects_are_written_after_what_they_need(void **state)
+{
+    (void)state;
+    static const char *const order[] = {
+        "namespaces",
+        "volumeattributesclasses.storage.k8s.io",
+        "secrets",
+        "persistentvolumeclaims",
+        "limitranges",
+        "certificates.cert-manager.io",
+        "controllerrevisions.apps",
+        "replicasets.apps",
+        "deployments.apps",
+        "resourcequotas",
+        "validatingadmissionpolicybindings.admissionregistration.k8s.io",
+        "apiservices.apiregistration.k8s.io"};
+    for (size_t i = COUNT_OF(order); i--;) add(order[i], "metadata: {name: a}");
+    import_sort(&plan);
+    for (size_t i = 0; i < COUNT_OF(order); i++)
+        assert_string_equal(plan.items[i]->type->api.key, order[i]);
+}
+
 /* A reference to a UID that the target does not have would make its garbage collector delete the object. */
 static void no_body_refers_to_an_owner_of_the_source(void **state)
 {
@@ -157,6 +179,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(objects_are_chosen_by_their_state, start_plan, end_plan),
+        cmocka_unit_test_setup_teardown(objects_are_written_after_what_they_need, start_plan,
+                                        end_plan),
         cmocka_unit_test_setup_teardown(no_body_refers_to_an_owner_of_the_source, start_plan,
                                         end_plan),
         cmocka_unit_test_setup_teardown(rejections_quote_no_secret, start_plan, end_plan),

@@ -60,7 +60,7 @@ struct mp import_next_called_service(const struct import_item *i, uint32_t *at)
         const char *path = import_is(i, kind_crd) ? "spec.conversion.webhook.clientConfig.service"
                                                   : "spec.service";
         if (!(*at)++) service = mp_path(i->source, path);
-    } else if (i->type->traits & IMPORT_CALLS_SERVICE && hooks.type == MP_ARRAY) {
+    } else if (import_calls_service(i) && hooks.type == MP_ARRAY) {
         while (service.type != MP_MAP && *at < hooks.count)
             service = mp_path(mp_at(hooks, (*at)++), "clientConfig.service");
     }
@@ -216,7 +216,8 @@ static void postpone_workloads(struct import_plan *p)
     for (size_t k = 0; k < p->count; k++) {
         struct import_item *i = p->items[k];
         if (i->action != IMPORT_CREATE) continue;
-        if (!(i->type->traits & (IMPORT_WORKLOAD | IMPORT_HISTORY | IMPORT_CALLS_SERVICE)))
+        if (!(i->type->facts->traits & (KIND_WORKLOAD | KIND_REVISION)) &&
+            !import_is(i, kind_pod) && !import_calls_service(i))
             continue;
         i->action = IMPORT_POSTPONE;
         i->reason = "--without-workloads";

@@ -3,78 +3,25 @@
 #include "base/mem.h"
 #include "proto/record/record.h"
 
-#define ADMISSION ".admissionregistration.k8s.io"
-
-/* The order in which types are written, and their traits. The row without a key stands for all other types, which
- * include custom resources.
+/* Returns the type's place in the order of an import, which differs from that of a restore in three phases.
  *
- * Data precedes the custom resources that own it, so that an operator finds its Secrets instead of generating new ones.
- * Custom resources precede workloads, so that an imported operator starts only when they are complete. Revisions
- * precede their workloads, which adopt them. Quotas, policies and webhooks come last, because the source has already
- * admitted these objects, possibly under older rules. */
-static const struct {
-    const char *key;
-    unsigned traits;
-} known_types[] = {
-    {.key = "namespaces"},
-    {.key = "customresourcedefinitions.apiextensions.k8s.io"},
-    {.key = "nodes", .traits = IMPORT_INFRASTRUCTURE | IMPORT_DROPS_FINALIZERS},
-    {.key = "priorityclasses.scheduling.k8s.io"},
-    {.key = "runtimeclasses.node.k8s.io", .traits = IMPORT_INFRASTRUCTURE},
-    {.key = "deviceclasses.resource.k8s.io", .traits = IMPORT_INFRASTRUCTURE},
-    {.key = "devicetaintrules.resource.k8s.io", .traits = IMPORT_INFRASTRUCTURE},
-    {.key = "csidrivers.storage.k8s.io", .traits = IMPORT_INFRASTRUCTURE},
-    {.key = "storageclasses.storage.k8s.io", .traits = IMPORT_INFRASTRUCTURE},
-    {.key = "ingressclasses.networking.k8s.io", .traits = IMPORT_INFRASTRUCTURE},
-    {.key = "gatewayclasses.gateway.networking.k8s.io", .traits = IMPORT_INFRASTRUCTURE},
-    {.key = "serviceaccounts"},
-    {.key = "clusterroles.rbac.authorization.k8s.io"},
-    {.key = "roles.rbac.authorization.k8s.io"},
-    {.key = "clusterrolebindings.rbac.authorization.k8s.io"},
-    {.key = "rolebindings.rbac.authorization.k8s.io"},
-    {.key = "networkpolicies.networking.k8s.io"},
-    {.key = "secrets"},
-    {.key = "configmaps"},
-    {.key = "persistentvolumes", .traits = IMPORT_DROPS_FINALIZERS},
-    {.key = "persistentvolumeclaims", .traits = IMPORT_DROPS_FINALIZERS},
-    {.key = "services", .traits = IMPORT_DROPS_FINALIZERS},
-    {.key = "endpoints"},
-    {.key = "ingresses.networking.k8s.io", .traits = IMPORT_DROPS_FINALIZERS},
-    {.key = "limitranges"},
-    {.key = NULL},
-    {.key = "controllerrevisions.apps", .traits = IMPORT_HISTORY},
-    {.key = "replicasets.apps", .traits = IMPORT_HISTORY | IMPORT_WORKLOAD},
-    {.key = "replicationcontrollers", .traits = IMPORT_WORKLOAD},
-    {.key = "deployments.apps", .traits = IMPORT_WORKLOAD},
-    {.key = "statefulsets.apps", .traits = IMPORT_WORKLOAD},
-    {.key = "daemonsets.apps", .traits = IMPORT_WORKLOAD},
-    {.key = "pods", .traits = IMPORT_WORKLOAD},
-    {.key = "jobs.batch", .traits = IMPORT_WORKLOAD},
-    {.key = "cronjobs.batch", .traits = IMPORT_WORKLOAD},
-    {.key = "horizontalpodautoscalers.autoscaling"},
-    {.key = "resourcequotas"},
-    {.key = "mutatingadmissionpolicybindings" ADMISSION},
-    {.key = "validatingadmissionpolicybindings" ADMISSION},
-    {.key = "apiservices.apiregistration.k8s.io", .traits = IMPORT_CALLS_SERVICE},
-    {.key = "mutatingwebhookconfigurations.admissionregistration.k8s.io",
-     .traits = IMPORT_CALLS_SERVICE},
-    {.key = "validatingwebhookconfigurations.admissionregistration.k8s.io",
-     .traits = IMPORT_CALLS_SERVICE},
-    {.key = "events", .traits = IMPORT_NEVER},
-    {.key = "events.events.k8s.io", .traits = IMPORT_NEVER},
-    /* These are the same objects as those of networking.k8s.io. */
-    {.key = "ingresses.extensions", .traits = IMPORT_NEVER},
-    {.key = "certificatesigningrequests.certificates.k8s.io", .traits = IMPORT_NEVER},
-    {.key = "podcertificaterequests.certificates.k8s.io", .traits = IMPORT_NEVER},
-    {.key = "storageversionmigrations.storagemigration.k8s.io", .traits = IMPORT_NEVER},
-    {.key = "csinodes.storage.k8s.io", .traits = IMPORT_NEVER},
-    {.key = "csistoragecapacities.storage.k8s.io", .traits = IMPORT_NEVER},
-    {.key = "volumeattachments.storage.k8s.io", .traits = IMPORT_NEVER},
-    {.key = "ipaddresses.networking.k8s.io", .traits = IMPORT_NEVER},
-    {.key = "servicecidrs.networking.k8s.io", .traits = IMPORT_NEVER},
-    {.key = "resourceslices.resource.k8s.io", .traits = IMPORT_NEVER},
-    {.key = "storageversions.internal.apiserver.k8s.io", .traits = IMPORT_NEVER},
-};
+ * Custom resources precede workloads, so that an imported operator starts only when they are complete. Their data still
+ * precedes them, so that an operator finds its Secrets instead of generating new ones. Limits follow the claims and
+ * quotas follow the workloads, because the source has already admitted those, possibly under older rules. */
+static unsigned import_rank(enum kind_order order)
+{
+    enum { PLACES = 3 }; /* Each phase leaves room for two others after it. */
+    switch (order) {
+    case ORDER_LIMITS:
+        return PLACES * ORDER_ENDPOINTS + 1;
+    case ORDER_OTHER:
+        return PLACES * ORDER_ENDPOINTS + 2;
+    case ORDER_QUOTAS:
+        return PLACES * ORDER_CONTROLS;
+    default:
+        return PLACES * order;
+    }
+}
 
 void import_plan_init(struct import_plan *p)
 {
@@ -125,13 +72,12 @@ struct import_type *import_add_type(struct import_plan *p, const struct api_type
 {
     struct import_type *t = map_get(&p->types, api->key, strlen(api->key));
     if (!t) t = arena_new_of(p->memory, struct import_type);
-    *t = (struct import_type){
-        .api = *api, .is_custom = !kind_by_gvk(str_of(api->api_version), str_of(api->kind), NULL)};
-    for (unsigned i = 0; i < COUNT_OF(known_types); i++) {
-        bool is_named = known_types[i].key && strcmp(known_types[i].key, api->key) == 0;
-        if (is_named || !known_types[i].key) t->rank = i, t->traits = known_types[i].traits;
-        if (is_named) break;
-    }
+    const struct kind_facts *facts = kind_facts_by_key(str_of(api->key));
+    *t = (struct import_type){.api = *api,
+                              .facts = facts,
+                              .rank = import_rank(facts->order),
+                              .is_custom =
+                                  !kind_by_gvk(str_of(api->api_version), str_of(api->kind), NULL)};
     map_put(&p->types, api->key, strlen(api->key), t);
     return t;
 }
@@ -191,9 +137,9 @@ struct import_item *import_find_owner(const struct import_plan *p, struct mp own
 
 struct import_item *import_history_owner(const struct import_plan *p, const struct import_item *i)
 {
-    if (!(i->type->traits & IMPORT_HISTORY)) return NULL;
+    if (!(i->type->facts->traits & KIND_REVISION)) return NULL;
     struct import_item *owner = import_find_owner(p, object_controller(i->source));
-    return owner && owner->type->traits & IMPORT_WORKLOAD ? owner : NULL;
+    return owner && owner->type->facts->traits & KIND_WORKLOAD ? owner : NULL;
 }
 
 struct import_item *import_bound_to(const struct import_plan *p, const struct import_item *i)
@@ -207,6 +153,11 @@ struct import_item *import_bound_to(const struct import_plan *p, const struct im
 bool import_is(const struct import_item *i, const struct kind *kind)
 {
     return strcmp(i->type->api.key, kind->key) == 0;
+}
+
+bool import_calls_service(const struct import_item *i)
+{
+    return i->type->facts->order == ORDER_WEBHOOKS;
 }
 
 bool import_is_wanted(const struct import_item *i)

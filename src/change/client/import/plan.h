@@ -7,33 +7,18 @@
 
 #include "base/map.h"
 #include "client/catalog.h"
-#include "proto/schema/schema.h"
+#include "proto/schema/kind_facts.h"
 
 /* The field manager of the import's own writes. The last write to an object replaces it with the source's managers, so
  * an object that still has this manager was left unfinished by an earlier import. */
 #define IMPORT_MANAGER "logship-import"
 
-/* The properties of a resource type that matter to an import. */
-enum import_trait {
-    IMPORT_WORKLOAD = 1 << 0, /* The objects are pods, or create pods. */
-    IMPORT_HISTORY =
-        1 << 1, /* An object with a controller records a revision of that controller. */
-    /* The objects direct the API server to a Service, so they are created once that Service has a ready pod. */
-    IMPORT_CALLS_SERVICE = 1 << 2,
-    /* The objects describe a cluster's infrastructure, so one that the target already has is never replaced. */
-    IMPORT_INFRASTRUCTURE = 1 << 3,
-    /* The finalizers protect resources outside the source cluster, and nothing in the target would remove them. */
-    IMPORT_DROPS_FINALIZERS = 1 << 4,
-    IMPORT_NEVER =
-        1 << 5, /* The objects describe the state of one cluster, and are not even read. */
-};
-
 struct import_type {
     struct api_type api;
-    unsigned traits; /* A set of enum import_trait. */
-    unsigned rank;   /* Objects are written in ascending order of this number. */
-    bool is_served;  /* The target serves this version of the type. */
-    bool is_custom;  /* The type is not built into Kubernetes. */
+    const struct kind_facts *facts;
+    unsigned rank;  /* Objects are written in ascending order of this number. */
+    bool is_served; /* The target serves this version of the type. */
+    bool is_custom; /* The type is not built into Kubernetes. */
     bool
         is_missing; /* The target has not begun to serve the type, although the import waited for it. */
 };
@@ -127,6 +112,8 @@ struct import_item *import_history_owner(const struct import_plan *p, const stru
 struct import_item *import_bound_to(const struct import_plan *p, const struct import_item *i);
 
 bool import_is(const struct import_item *i, const struct kind *kind);
+/* Returns whether the object directs the API server to a Service, and so is created once that has a ready pod. */
+bool import_calls_service(const struct import_item *i);
 /* Returns whether the object is meant to exist in the target in the end. `i` may be NULL. */
 bool import_is_wanted(const struct import_item *i);
 bool import_is_token(const struct import_item *i); /* Recognizes a ServiceAccount's token Secret. */

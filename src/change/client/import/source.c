@@ -99,6 +99,12 @@ static void choose_versions(struct import_plan *p, const struct catalog *source,
     map_free(&served);
 }
 
+/* Objects of these types are not even read. The Ingresses of "extensions" are also served in a newer group. */
+static bool is_never_imported(const struct import_type *t)
+{
+    return t->facts->traits & KIND_LOCAL || !strcmp(t->api.key, "ingresses.extensions");
+}
+
 static int resolve_patterns(struct import_plan *p, const struct catalog *source, struct error *err)
 {
     for (size_t k = 0; k < p->options.pattern_count; k++) {
@@ -110,7 +116,7 @@ static int resolve_patterns(struct import_plan *p, const struct catalog *source,
                              "NAMESPACE/TYPE/NAME",
                              pattern->text, pattern->type);
         const struct import_type *t = map_get(&p->types, api->key, strlen(api->key));
-        if (!pattern->excludes && (!t || t->traits & IMPORT_NEVER))
+        if (!pattern->excludes && (!t || is_never_imported(t)))
             return error_set(err, E_INVALID,
                              "'%s': %s are specific to their cluster, and cannot be imported",
                              pattern->text, api->key);
@@ -221,7 +227,7 @@ static int read_type(struct import_plan *p, struct session *source, struct impor
                      unsigned *hidden, struct error *err)
 {
     struct type_reader r = {.plan = p, .session = source, .type = t};
-    if (!t || t->traits & IMPORT_NEVER) return 0;
+    if (!t || is_never_imported(t)) return 0;
     if (is_aggregated(p, t)) {
         import_note(&p->advice, NULL,
                     import_text(p, "%s are stored by an aggregated API server, and are not copied",

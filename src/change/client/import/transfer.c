@@ -292,7 +292,7 @@ static int await_services(struct transfer *t, struct import_item *i, struct erro
 
 static int transfer_item(struct transfer *t, struct import_item *i, struct error *err)
 {
-    bool is_gated = i->action == IMPORT_CREATE && i->type->traits & IMPORT_CALLS_SERVICE;
+    bool is_gated = i->action == IMPORT_CREATE && import_calls_service(i);
     int rc = is_gated ? await_services(t, i, err) : 0;
     if (rc) return rc;
     if (i->action == IMPORT_CREATE && ++t->created % PROGRESS_OBJECTS == 0)
@@ -308,7 +308,7 @@ int import_transfer(struct import_plan *p, struct session *target, uint64_t wait
     struct transfer t = {.plan = p, .target = target};
     size_t k = 0;
     int rc = 0;
-    for (; !rc && k < p->count && !(p->items[k]->type->traits & IMPORT_CALLS_SERVICE); k++)
+    for (; !rc && k < p->count && !import_calls_service(p->items[k]); k++)
         rc = transfer_item(&t, p->items[k], err);
     if (!rc) rc = finish_waiting(&t, err);
     t.deadline_ms = clock_now_ms() + wait_ms;
