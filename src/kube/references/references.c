@@ -1,6 +1,7 @@
 #include "kube/references/references.h"
 
 #include "base/mem.h"
+#include "proto/schema/kind_facts.h"
 
 #define RBAC      ".rbac.authorization.k8s.io"
 #define ADMISSION ".admissionregistration.k8s.io"
@@ -104,23 +105,14 @@ static const struct reference_rule ingress_rules[] = {
     {0},
 };
 
-/* `pod` is the path of the pod template, or "" for a pod. */
+/* The references of these types outside a pod template. */
 static const struct referring_type {
-    const char *resource, *pod;
+    const char *resource;
     const struct reference_rule *rules;
 } referring_types[] = {
-    {.resource = "pods", .pod = ""},
-    {.resource = "deployments.apps", .pod = "spec.template"},
     {.resource = "statefulsets.apps",
-     .pod = "spec.template",
      .rules = RULES({.path = "spec", .field = "serviceName", .to = "services"},
                     {.path = "spec.volumeClaimTemplates", .inner = claim_rules})},
-    {.resource = "daemonsets.apps", .pod = "spec.template"},
-    {.resource = "replicasets.apps", .pod = "spec.template"},
-    {.resource = "replicationcontrollers", .pod = "spec.template"},
-    {.resource = "jobs.batch", .pod = "spec.template"},
-    {.resource = "cronjobs.batch", .pod = "spec.jobTemplate.spec.template"},
-    {.resource = "rollouts.argoproj.io", .pod = "spec.template"},
     {.resource = "persistentvolumeclaims", .rules = claim_rules},
     {.resource = "resourceclaims" DEVICES,
      .rules = RULES({.path = "spec.devices.requests", .inner = device_request_rules})},
@@ -151,6 +143,14 @@ static struct referring_type referring_type_of(const char *resource)
     for (size_t i = 0; i < COUNT_OF(referring_types); i++)
         if (!strcmp(referring_types[i].resource, resource)) return referring_types[i];
     return (struct referring_type){0};
+}
+
+/* Returns the path of the pod template, "" for a pod, or NULL. Nothing runs a PodTemplate, so it refers to nothing. */
+static const char *pod_path_of(const char *resource)
+{
+    if (!strcmp(resource, kind_pod->key)) return "";
+    const char *path = kind_facts_by_key(str_of(resource))->pod_template;
+    return path && str_starts(str_of(path), "spec.") ? path : NULL;
 }
 
 static void rules_apply(const struct reference_rule *rules, struct mp value, struct mp entry,
@@ -231,17 +231,17 @@ static bool rules_can_name(const struct reference_rule *rules, const char *to)
 
 bool references_can_name(const char *from, const char *to)
 {
-    struct referring_type type = referring_type_of(from);
-    return rules_can_name(type.rules, to) || (type.pod && rules_can_name(pod_spec_rules, to));
+    return rules_can_name(referring_type_of(from).rules, to) ||
+           (references_is_workload(from) && rules_can_name(pod_spec_rules, to));
 }
 
 bool references_is_workload(const char *resource)
 {
-    return referring_type_of(resource).pod != NULL;
+    return pod_path_of(resource) != NULL;
 }
 
 struct mp references_pod_template(const char *resource, struct mp object)
 {
-    const char *path = referring_type_of(resource).pod;
+    const char *path = pod_path_of(resource);
     return !path ? (struct mp){0} : *path ? mp_path(object, path) : object;
 }

@@ -7,6 +7,7 @@
 #include "proto/object/pod_resources.h"
 #include "proto/object/pod_traits.h"
 #include "proto/scalar/quantity.h"
+#include "proto/schema/kind_facts.h"
 
 #include <stdio.h>
 
@@ -147,9 +148,6 @@ const char *pod_qos_class(struct mp spec)
 
 struct mp pod_template_in(const struct kind *kind, struct mp doc)
 {
-    if (kind == kind_cronjob) return mp_path(doc, "spec.jobTemplate.spec.template");
-    if (!strcmp(kind->key, "podtemplates")) return mp_get(doc, "template");
-    bool is_workload = kind == kind_deployment || kind == kind_replicaset || kind == kind_rc ||
-                       kind == kind_statefulset || kind == kind_daemonset || kind == kind_job;
-    return is_workload ? mp_path(doc, "spec.template") : (struct mp){0};
+    const char *path = kind->custom ? NULL : kind_facts(kind)->pod_template;
+    return path ? mp_path(doc, path) : (struct mp){0};
 }
