@@ -5,6 +5,7 @@
 #include "proto/object/pod_claims.h"
 #include "proto/object/pod_resources.h"
 #include "proto/scalar/quantity.h"
+#include "proto/schema/kind_facts.h"
 
 enum { ONE = 1000 }; /* One unit, expressed in thousandths. */
 
@@ -15,12 +16,6 @@ static const struct {
     const char *name;
     enum measure_of of;
 } known[] = {
-    {.name = "configmaps", .of = MEASURE_COUNT},
-    {.name = "persistentvolumeclaims", .of = MEASURE_COUNT},
-    {.name = "replicationcontrollers", .of = MEASURE_COUNT},
-    {.name = "resourcequotas", .of = MEASURE_COUNT},
-    {.name = "secrets", .of = MEASURE_COUNT},
-    {.name = "services", .of = MEASURE_COUNT},
     {.name = "pods", .of = MEASURE_PODS},
     {.name = "cpu", .of = MEASURE_REQUEST},
     {.name = "memory", .of = MEASURE_REQUEST},
@@ -55,7 +50,8 @@ struct measure measure_parse(struct str name)
 {
     for (unsigned i = 0; i < COUNT_OF(known); i++)
         if (str_is(name, known[i].name)) return (struct measure){.of = known[i].of, .what = name};
-    if (cut_prefix(&name, "count/")) return (struct measure){.of = MEASURE_COUNT, .what = name};
+    if (kind_facts_by_key(name)->traits & KIND_COUNTED || cut_prefix(&name, "count/"))
+        return (struct measure){.of = MEASURE_COUNT, .what = name};
     if (str_is(name, "requests.storage"))
         return (struct measure){.of = MEASURE_STORAGE, .what = STR("")};
     if (str_starts(name, "hugepages-") || cut_prefix(&name, "requests."))

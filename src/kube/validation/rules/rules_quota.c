@@ -3,21 +3,12 @@
 
 #include "base/mem.h"
 #include "proto/scalar/quantity.h"
+#include "proto/schema/kind_facts.h"
 
 static const char *const quota_compute[] = {
     "cpu", "memory", "limits.cpu", "limits.memory", "requests.cpu", "requests.memory", NULL};
 static const char *const quota_storage[] = {"ephemeral-storage", "requests.ephemeral-storage",
                                             "limits.ephemeral-storage", "requests.storage", NULL};
-static const char *const quota_counted[] = {"pods",
-                                            "resourcequotas",
-                                            "services",
-                                            "replicationcontrollers",
-                                            "secrets",
-                                            "configmaps",
-                                            "persistentvolumeclaims",
-                                            "services.nodeports",
-                                            "services.loadbalancers",
-                                            NULL};
 static const char *const quota_scopes[] = {"Terminating",
                                            "NotTerminating",
                                            "BestEffort",
@@ -27,10 +18,16 @@ static const char *const quota_scopes[] = {"Terminating",
                                            "VolumeAttributesClass",
                                            NULL};
 
+static bool quota_is_count(struct str name)
+{
+    return kind_facts_by_key(name)->traits & KIND_COUNTED || str_is(name, "services.nodeports") ||
+           str_is(name, "services.loadbalancers");
+}
+
 static bool quota_is_standard(struct str name)
 {
     return check_among(name, quota_compute) || check_among(name, quota_storage) ||
-           check_among(name, quota_counted) || str_starts(name, "requests.hugepages-") ||
+           quota_is_count(name) || str_starts(name, "requests.hugepages-") ||
            str_starts(name, "hugepages-");
 }
 
@@ -46,8 +43,7 @@ void check_resource_name(struct checker *c, const char *sub, struct str name)
 
 bool resource_is_counted(struct str name)
 {
-    return (resource_is_extended(name) && !str_starts(name, "requests.")) ||
-           check_among(name, quota_counted);
+    return (resource_is_extended(name) && !str_starts(name, "requests.")) || quota_is_count(name);
 }
 
 static void quota_check_amounts(struct checker *c, const char *field, struct mp hard)
