@@ -145,6 +145,7 @@ class Schema:
         self.check_versions()
         self.check_numbers()
         self.roles = list(read_table(directory, "default_roles.tsv"))
+        self.role_additions = list(read_table(directory, "role_additions.tsv"))
         self.objects = [Row("gateway_api.json", {"kind": "customresourcedefinitions.apiextensions.k8s.io", "name": name,
                                                  "restored_part": "", "body": json.dumps(body)})
                         for name, body in custom_kinds.read(directory).items()]
@@ -769,6 +770,16 @@ class Writer:
         self.array("const struct schema_role_rule schema_role_rules", values)
         self.put(f"const unsigned schema_role_rule_count = {len(rows)};")
 
+    def role_additions(self):
+        entries, roles = [], {row["role"] for row in self.schema.roles}
+        for row in self.schema.role_additions:
+            if not row["edition"].isdigit() or row["role"] not in roles:
+                row.fail("an addition needs the number of an edition, and a role of default_roles.tsv")
+            rule = ", ".join(c_text(row[column]) for column in ("role", "verbs", "groups", "resources", "names"))
+            entries.append(f"{{{row['edition']}, {{{rule}}}, {self.text(row['subject'])}}}")
+        self.array("const struct role_addition role_additions", entries)
+        self.put(f"const unsigned role_addition_count = {len(entries)};")
+
     def objects(self):
         entries = []
         for row in self.schema.objects:
@@ -821,9 +832,9 @@ class Writer:
 
     def write(self):
         self.put("/* Made by tools/schemagen.py from src/proto/schema; do not edit. */")
-        self.put('#include "proto/scalar/names.h"\n#include "proto/schema/kind_facts.h"')
-        self.put('#include "proto/schema/schema_levels.h"')
-        self.put('#include "proto/schema/schema_tables.h"\n#include "proto/schema/warned_keys.h"\n')
+        self.put('#include "proto/scalar/names.h"')
+        for header in "kind_facts", "role_additions", "schema_levels", "schema_tables", "warned_keys":
+            self.put(f'#include "proto/schema/{header}.h"')
         self.functions()
         self.types()
         self.levels()
@@ -831,6 +842,7 @@ class Writer:
         self.kinds()
         self.lookups()
         self.roles()
+        self.role_additions()
         self.objects()
         self.warned_keys()
         return "\n".join(self.out) + "\n"

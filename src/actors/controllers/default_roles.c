@@ -2,10 +2,10 @@
  * bindings are listed in this file. */
 #include "actors/controllers/default_roles.h"
 
-#include "actors/controllers/role_additions.h"
 #include "actors/objects/volumes/claims.h"
 #include "base/mem.h"
 #include "proto/object/object_fields.h"
+#include "proto/schema/role_additions.h"
 
 #include <stdio.h>
 

@@ -1,7 +1,7 @@
 /* Default roles and aggregated cluster roles. */
 #include "actors/controllers/default_roles.h"
-#include "actors/controllers/role_additions.h"
 #include "actors/fixture.h"
+#include "proto/schema/role_additions.h"
 
 static struct mp rules(struct fixture *s, const char *role)
 {

@@ -1,8 +1,7 @@
 /* The permissions that later releases added to the default roles and bindings.
  *
  * default_roles.tsv holds the current edition of the roles. A role that an older version created gets only the
- * permissions listed here, because any other missing permission was removed by an administrator. When you add a
- * permission to an existing role, also list it here under a new edition. */
+ * permissions in role_additions.tsv, because any other missing permission was removed by an administrator. */
 #pragma once
 
 #include "proto/schema/schema.h"
@@ -14,7 +13,7 @@ enum { ROLE_EDITION_FIRST = 1, ROLE_EDITION_LAST_UNMARKED = 2, ROLE_EDITION_CURR
 
 struct role_addition {
     unsigned edition; /* The first edition that has this addition. */
-    /* The added rule. For a binding, only `role` is set, and it names the binding. */
+    /* The added rule. For a binding, `role` names the binding, and the rest is empty. */
     struct schema_role_rule rule;
     /* The subject added to a binding, as "KIND NAME", or NULL for a role. */
     const char *subject;
