@@ -146,6 +146,8 @@ class Schema:
         self.check_numbers()
         self.roles = list(read_table(directory, "default_roles.tsv"))
         self.role_additions = list(read_table(directory, "role_additions.tsv"))
+        self.selectable_fields = list(read_table(directory, "selectable_fields.tsv"))
+        self.field_sources = read_enum(directory, "selectable_fields.h", "field_source", "FROM_")
         self.objects = [Row("gateway_api.json", {"kind": "customresourcedefinitions.apiextensions.k8s.io", "name": name,
                                                  "restored_part": "", "body": json.dumps(body)})
                         for name, body in custom_kinds.read(directory).items()]
@@ -796,6 +798,19 @@ class Writer:
         self.array("const struct schema_bootstrap_object schema_bootstrap_objects", entries)
         self.put(f"const unsigned schema_bootstrap_object_count = {len(entries)};")
 
+    def selectable_fields(self):
+        entries = []
+        for row in self.schema.selectable_fields:
+            if row["kind"] not in ("*", *self.keys):
+                row.fail(f"unknown kind {row['kind']}")
+            if row["from"] not in self.schema.field_sources:
+                row.fail(f"from must be one of {', '.join(self.schema.field_sources)}, not {row['from']!r}")
+            kind = "NULL" if row["kind"] == "*" else f"&schema_kinds[{self.keys.index(row['kind'])}]"
+            entries.append(f"{{{kind}, {c_text(row['field'])}, FROM_{row['from'].upper()}, {self.text(row['path'])}, "
+                           f"{c_text(row['missing'])}, {self.text(row['fallback'])}}}")
+        self.array("const struct selectable_field schema_selectable_fields", entries)
+        self.put(f"const unsigned schema_selectable_field_count = {len(entries)};")
+
     def warned_keys(self):
         entries, kinds = [], [self.schema.kinds[key]["kind"] for key in self.keys]
         for row in self.schema.well_known_keys:
@@ -833,7 +848,8 @@ class Writer:
     def write(self):
         self.put("/* Made by tools/schemagen.py from src/proto/schema; do not edit. */")
         self.put('#include "proto/scalar/names.h"')
-        for header in "kind_facts", "role_additions", "schema_levels", "schema_tables", "warned_keys":
+        for header in ("kind_facts", "role_additions", "schema_levels", "schema_tables", "selectable_fields",
+                       "warned_keys"):
             self.put(f'#include "proto/schema/{header}.h"')
         self.functions()
         self.types()
@@ -844,6 +860,7 @@ class Writer:
         self.roles()
         self.role_additions()
         self.objects()
+        self.selectable_fields()
         self.warned_keys()
         return "\n".join(self.out) + "\n"
 

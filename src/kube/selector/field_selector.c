@@ -4,237 +4,12 @@
 #include "kube/selector/selector.h"
 #include "proto/node/local_path.h"
 #include "proto/object/pod.h"
+#include "proto/schema/selectable_fields.h"
 
 #include <stdio.h>
 
-enum field_source {
-    FROM_NAME,
-    FROM_NAMESPACE,
-    FROM_NODE,
-    FROM_PHASE,
-    FROM_BODY,
-    FROM_STATUS,
-    FROM_VOLUME,
-    FROM_CUSTOM,
-};
-
-struct field_row {
-    const char *kind; /* The key of the kind, or NULL if every kind has this field. */
-    const char *field;
-    enum field_source from;
-    const char *path;     /* The path of the value within the body or the status. */
-    const char *missing;  /* The value that is assumed if the field is missing. */
-    const char *fallback; /* The path to use for objects without a value at `path`, or NULL. */
-};
-
-static const struct field_row field_rows[] = {
-    {.kind = NULL, .field = "metadata.name", .from = FROM_NAME, .missing = ""},
-    {.kind = NULL, .field = "metadata.namespace", .from = FROM_NAMESPACE, .missing = ""},
-    {.kind = "pods", .field = "spec.nodeName", .from = FROM_NODE, .missing = ""},
-    {.kind = "pods",
-     .field = "spec.restartPolicy",
-     .from = FROM_BODY,
-     .path = "spec.restartPolicy",
-     .missing = "Always"},
-    {.kind = "pods",
-     .field = "spec.schedulerName",
-     .from = FROM_BODY,
-     .path = "spec.schedulerName",
-     .missing = "default-scheduler"},
-    {.kind = "pods",
-     .field = "spec.serviceAccountName",
-     .from = FROM_BODY,
-     .path = "spec.serviceAccountName",
-     .missing = ""},
-    {.kind = "pods",
-     .field = "spec.hostNetwork",
-     .from = FROM_BODY,
-     .path = "spec.hostNetwork",
-     .missing = "false"},
-    {.kind = "pods", .field = "status.phase", .from = FROM_PHASE, .missing = "Pending"},
-    {.kind = "pods", .field = "status.podIP", .from = FROM_STATUS, .path = "podIP", .missing = ""},
-    /* Kubernetes accepts this field, but its value is always empty. */
-    {.kind = "pods",
-     .field = "status.podIPs",
-     .from = FROM_STATUS,
-     .path = "podIPs",
-     .missing = ""},
-    {.kind = "pods",
-     .field = "status.nominatedNodeName",
-     .from = FROM_STATUS,
-     .path = "nominatedNodeName",
-     .missing = ""},
-    {.kind = "events",
-     .field = "involvedObject.kind",
-     .from = FROM_BODY,
-     .path = "involvedObject.kind",
-     .missing = ""},
-    {.kind = "events",
-     .field = "involvedObject.namespace",
-     .from = FROM_BODY,
-     .path = "involvedObject.namespace",
-     .missing = ""},
-    {.kind = "events",
-     .field = "involvedObject.name",
-     .from = FROM_BODY,
-     .path = "involvedObject.name",
-     .missing = ""},
-    {.kind = "events",
-     .field = "involvedObject.uid",
-     .from = FROM_BODY,
-     .path = "involvedObject.uid",
-     .missing = ""},
-    {.kind = "events",
-     .field = "involvedObject.apiVersion",
-     .from = FROM_BODY,
-     .path = "involvedObject.apiVersion",
-     .missing = ""},
-    {.kind = "events",
-     .field = "involvedObject.resourceVersion",
-     .from = FROM_BODY,
-     .path = "involvedObject.resourceVersion",
-     .missing = ""},
-    {.kind = "events",
-     .field = "involvedObject.fieldPath",
-     .from = FROM_BODY,
-     .path = "involvedObject.fieldPath",
-     .missing = ""},
-    {.kind = "events", .field = "reason", .from = FROM_BODY, .path = "reason", .missing = ""},
-    {.kind = "events",
-     .field = "source",
-     .from = FROM_BODY,
-     .path = "source.component",
-     .missing = "",
-     .fallback = "reportingComponent"},
-    {.kind = "events",
-     .field = "reportingComponent",
-     .from = FROM_BODY,
-     .path = "reportingComponent",
-     .missing = ""},
-    {.kind = "events", .field = "type", .from = FROM_BODY, .path = "type", .missing = ""},
-    /* The remaining rows for events have the field names of the API group events.k8s.io. */
-    {.kind = "events",
-     .field = "regarding.kind",
-     .from = FROM_BODY,
-     .path = "involvedObject.kind",
-     .missing = ""},
-    {.kind = "events",
-     .field = "regarding.namespace",
-     .from = FROM_BODY,
-     .path = "involvedObject.namespace",
-     .missing = ""},
-    {.kind = "events",
-     .field = "regarding.name",
-     .from = FROM_BODY,
-     .path = "involvedObject.name",
-     .missing = ""},
-    {.kind = "events",
-     .field = "regarding.uid",
-     .from = FROM_BODY,
-     .path = "involvedObject.uid",
-     .missing = ""},
-    {.kind = "events",
-     .field = "regarding.apiVersion",
-     .from = FROM_BODY,
-     .path = "involvedObject.apiVersion",
-     .missing = ""},
-    {.kind = "events",
-     .field = "regarding.resourceVersion",
-     .from = FROM_BODY,
-     .path = "involvedObject.resourceVersion",
-     .missing = ""},
-    {.kind = "events",
-     .field = "regarding.fieldPath",
-     .from = FROM_BODY,
-     .path = "involvedObject.fieldPath",
-     .missing = ""},
-    {.kind = "events",
-     .field = "reportingController",
-     .from = FROM_BODY,
-     .path = "reportingComponent",
-     .missing = ""},
-    {.kind = "services",
-     .field = "spec.clusterIP",
-     .from = FROM_BODY,
-     .path = "spec.clusterIP",
-     .missing = ""},
-    {.kind = "services",
-     .field = "spec.type",
-     .from = FROM_BODY,
-     .path = "spec.type",
-     .missing = "ClusterIP"},
-    {.kind = "resourceslices.resource.k8s.io",
-     .field = "spec.pool.name",
-     .from = FROM_BODY,
-     .path = "spec.pool.name",
-     .missing = ""},
-    {.kind = "resourceslices.resource.k8s.io",
-     .field = "spec.driver",
-     .from = FROM_BODY,
-     .path = "spec.driver",
-     .missing = ""},
-    {.kind = "resourceslices.resource.k8s.io",
-     .field = "spec.nodeName",
-     .from = FROM_BODY,
-     .path = "spec.nodeName",
-     .missing = ""},
-    {.kind = "nodes",
-     .field = "spec.unschedulable",
-     .from = FROM_BODY,
-     .path = "spec.unschedulable",
-     .missing = "false"},
-    {.kind = "namespaces",
-     .field = "status.phase",
-     .from = FROM_STATUS,
-     .path = "phase",
-     .missing = "Active"},
-    {.kind = "secrets", .field = "type", .from = FROM_BODY, .path = "type", .missing = "Opaque"},
-    {.kind = "replicasets.apps",
-     .field = "status.replicas",
-     .from = FROM_STATUS,
-     .path = "replicas",
-     .missing = "0"},
-    {.kind = "replicationcontrollers",
-     .field = "status.replicas",
-     .from = FROM_STATUS,
-     .path = "replicas",
-     .missing = "0"},
-    {.kind = "certificatesigningrequests.certificates.k8s.io",
-     .field = "spec.signerName",
-     .from = FROM_BODY,
-     .path = "spec.signerName",
-     .missing = ""},
-    {.kind = "clustertrustbundles.certificates.k8s.io",
-     .field = "spec.signerName",
-     .from = FROM_BODY,
-     .path = "spec.signerName",
-     .missing = ""},
-    {.kind = "podcertificaterequests.certificates.k8s.io",
-     .field = "spec.signerName",
-     .from = FROM_BODY,
-     .path = "spec.signerName",
-     .missing = ""},
-    {.kind = "podcertificaterequests.certificates.k8s.io",
-     .field = "spec.podName",
-     .from = FROM_BODY,
-     .path = "spec.podName",
-     .missing = ""},
-    {.kind = "podcertificaterequests.certificates.k8s.io",
-     .field = "spec.nodeName",
-     .from = FROM_BODY,
-     .path = "spec.nodeName",
-     .missing = ""},
-    {.kind = "jobs.batch",
-     .field = "status.successful",
-     .from = FROM_STATUS,
-     .path = "succeeded",
-     .missing = "0"},
-    /* This field is a Logship extension. It selects by the node that holds the volume's directory. */
-    {.kind = "persistentvolumes", .field = LOCAL_PATH_NODE, .from = FROM_VOLUME, .missing = ""},
-};
-
 struct field_term {
-    struct field_row row;
+    struct selectable_field row;
     struct str value; /* The unescaped value, which points into the selector's `text`. */
     bool negated;     /* The operator is !=. */
 };
@@ -249,14 +24,13 @@ struct field_selector {
 
 /* `field` must be NUL-terminated and must outlive *out, which may point to it. */
 static bool field_find(const struct kind *kind, const char *const *own, const char *field,
-                       struct field_row *out)
+                       struct selectable_field *out)
 {
-    for (size_t i = 0; i < COUNT_OF(field_rows); i++) {
-        *out = field_rows[i];
-        if (strcmp(field, out->field) == 0 && (!out->kind || strcmp(out->kind, kind->key) == 0))
-            return true;
+    for (size_t i = 0; i < schema_selectable_field_count; i++) {
+        *out = schema_selectable_fields[i];
+        if (strcmp(field, out->field) == 0 && (!out->kind || out->kind == kind)) return true;
     }
-    *out = (struct field_row){kind->key, field, FROM_CUSTOM, field, "", NULL};
+    *out = (struct selectable_field){kind, field, FROM_CUSTOM, field, "", NULL};
     for (; own && *own; own++)
         if (strcmp(field, *own) == 0) return true;
     return false;
@@ -266,9 +40,9 @@ static bool field_find(const struct kind *kind, const char *const *own, const ch
 static int field_unknown(const struct kind *kind, struct str field, struct error *err)
 {
     bool own = kind->custom;
-    for (size_t i = 0; i < COUNT_OF(field_rows) && !own; i++)
-        own = field_rows[i].kind && field_rows[i].from != FROM_VOLUME &&
-              strcmp(field_rows[i].kind, kind->key) == 0;
+    for (size_t i = 0; i < schema_selectable_field_count && !own; i++)
+        own = schema_selectable_fields[i].kind == kind &&
+              schema_selectable_fields[i].from != FROM_VOLUME;
     if (own)
         return error_set(err, E_INVALID, "field label not supported: %.*s", (int)field.n, field.p);
     return error_set(err, E_INVALID,
@@ -355,7 +129,7 @@ void field_selector_free(struct field_selector *s)
     mem_free(s);
 }
 
-static bool field_equals(struct mp v, const struct field_row *row, struct str wanted)
+static bool field_equals(struct mp v, const struct selectable_field *row, struct str wanted)
 {
     char number[24];
     switch (v.type) {
@@ -374,7 +148,7 @@ static bool field_equals(struct mp v, const struct field_row *row, struct str wa
     }
 }
 
-static struct mp field_value(const struct field_row *row, const struct object *o)
+static struct mp field_value(const struct selectable_field *row, const struct object *o)
 {
     struct mp v = doc_path(o->body, row->path);
     return row->fallback && !mp_str(v).n ? doc_path(o->body, row->fallback) : v;
@@ -404,7 +178,7 @@ void field_selector_use_defaults(struct field_selector *s, field_default_fn *fin
 static bool field_term_matches(const struct field_selector *s, const struct field_term *t,
                                const struct object *o)
 {
-    const struct field_row *row = &t->row;
+    const struct selectable_field *row = &t->row;
     switch (row->from) {
     case FROM_NAME:
         return str_eq(object_name(o), t->value);
