@@ -168,14 +168,14 @@ static void scheduler_changed(struct subscriber *sub, const struct change *c)
         if (kind == kind_pvc) claiming_wake(s, change_object(c));
         if (kind == kind_pvc) pending_claim_changed(s, change_object(c));
         s->helped = true;
-    } else if (kind == s->drivers.kinds.node || kind == s->drivers.kinds.capacity) {
+    } else if (kind == kind_csinode || kind == kind_csicapacity) {
         driver_index_changed(&s->drivers, c);
-        if (kind == s->drivers.kinds.node)
+        if (kind == kind_csinode)
             node_table_renew(&s->placer.nodes, istr_get(object_name(change_object(c))));
         s->helped = true;
-    } else if (kind == s->drivers.kinds.driver) {
+    } else if (kind == kind_csidriver) {
         s->helped = true;
-    } else if (kind == s->kind_budget) {
+    } else if (kind == kind_pdb) {
         coverage_budget_changed(s, c->before, c->after);
     } else {
         devices_changed(s, c);
@@ -235,7 +235,6 @@ struct scheduler *scheduler_start(struct system *system, enum scoring_strategy s
     s->commands = report_rate;
     s->who = istr_of("system:kube-scheduler");
     s->recorder = recorder_new(system, "default-scheduler", s->who);
-    s->kind_budget = kind_by_key(STR("poddisruptionbudgets.policy"));
     placer_init(&s->placer);
     s->placer.strategy = strategy;
     s->placer.nodes.ignores_readiness =

@@ -94,7 +94,6 @@ struct scheduler {
     bool claim_freed; /* A pod with claims was preempted and has left its node. */
     struct recorder *recorder;
     istr who; /* The user name under which the scheduler sends commands. */
-    const struct kind *kind_budget;
     struct scheduler_counts counts;
 };
 

@@ -63,7 +63,7 @@ static void rbac_on_core(struct gate_query *a, struct system *s)
                                         kind_clusterrole,
                                         kind_binding,
                                         kind_clusterbinding,
-                                        driver_kinds().attachment,
+                                        kind_attachment,
                                         kind_pod,
                                         kind_pv,
                                         kind_resourceslice,

@@ -234,8 +234,8 @@ static void evict_pod(struct request *r)
     else if (evict_is_harmless(e->pod))
         evict_delete(r);
     else
-        fetch_start(r, kind_by_key(STR("poddisruptionbudgets.policy")), r->route.ns,
-                    (struct str){0}, FRESH_LINEARIZABLE, evict_with_budgets);
+        fetch_start(r, kind_pdb, r->route.ns, (struct str){0}, FRESH_LINEARIZABLE,
+                    evict_with_budgets);
 }
 
 /* As in Kubernetes, admission applies to the Eviction and not to the resulting deletion. */

@@ -299,8 +299,7 @@ int log_arrivals_read(struct store *s, const char *since, const char *until, str
     f.world = replay_world(r);
     rc = log_read_period(&f, r, start, err);
     out->end_s = fmax(f.now_s, end_ms && f.start_ms ? (double)(end_ms - f.start_ms) / 1e3 : 0);
-    const struct kind *device_class = kind_by_key(STR("deviceclasses.resource.k8s.io"));
-    out->has_device_classes = device_class && world_count(f.world, device_class);
+    out->has_device_classes = world_count(f.world, kind_deviceclass);
     out->has_recorded_times = out->has_recorded_nodes = true;
     for (size_t i = 0; i < GAP_COUNT; i++)
         if (f.gaps[i]) arrivals_note(out, "%" PRIu64 " pods %s", f.gaps[i], log_gap_notes[i]);

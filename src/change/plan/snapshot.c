@@ -381,8 +381,7 @@ static bool snapshot_knows_keys(void *planner, const struct kind *kind, istr ns,
 /* Without a ServiceCIDR, the ranges are guessed from the Service that has the most addresses. */
 static void snapshot_find_service_ranges(struct planner *p, struct dry_run_options *out)
 {
-    const struct object *cidr = world_get(
-        p->snapshot, kind_by_key(STR("servicecidrs.networking.k8s.io")), NULL, STR("kubernetes"));
+    const struct object *cidr = world_get(p->snapshot, kind_servicecidr, NULL, STR("kubernetes"));
     struct mp list = object_field(cidr, "spec.cidrs");
     struct ip ip;
     world_each(a, p->snapshot, kind_service, NULL) {

@@ -113,13 +113,12 @@ static const char *maker_of(struct restore_plan *p, const struct map *services,
     struct str name = mp_str(mp_path(i->past, "metadata.name"));
     const char *key = i->type->key, *controller = controller_of(p, i->past);
     if (controller) return controller;
-    if (strcmp(key, "endpoints") == 0 && map_get(services, name.p, name.n))
+    if (strcmp(key, kind_endpoints->key) == 0 && map_get(services, name.p, name.n))
         return "its Service manages it";
-    if (strcmp(key, "configmaps") == 0 && is_named(i->past, "kube-root-ca.crt"))
+    if (strcmp(key, kind_configmap->key) == 0 && is_named(i->past, "kube-root-ca.crt"))
         return "the cluster creates it in every namespace";
-    if (strcmp(key, "leases.coordination.k8s.io") == 0)
-        return "Leases are renewed by their holders";
-    if (strcmp(key, "podcertificaterequests.certificates.k8s.io") == 0)
+    if (strcmp(key, kind_lease->key) == 0) return "Leases are renewed by their holders";
+    if (strcmp(key, kind_podcertificate->key) == 0)
         return "its pod's node asks for a new certificate";
     if (is_own_token(i->past)) return "its ServiceAccount gets a new token";
     const struct guard *guard = guard_of_secret_named(
@@ -164,7 +163,7 @@ const char *restore_successor_conflict(const struct restore_item *i, struct mp b
     bool overwrites = false;
     if (i->live.type &&
         !mp_same(mp_path(i->past, "metadata.uid"), mp_path(i->live, "metadata.uid")) &&
-        !(strcmp(i->type->key, "serviceaccounts") == 0 && is_named(i->past, "default")))
+        !(strcmp(i->type->key, kind_serviceaccount->key) == 0 && is_named(i->past, "default")))
         restore_fields(i, body, note_overwrite, &overwrites);
     return overwrites ? "a new object has taken its name, and would be overwritten" : NULL;
 }
@@ -180,8 +179,8 @@ static bool was_added(struct restore_plan *p, const struct map *services, struct
 {
     bool by_cluster =
         maker_of(p, services, i) != NULL ||
-        (strcmp(i->type->key, "serviceaccounts") == 0 && is_named(i->past, "default"));
-    if (strcmp(i->type->key, "persistentvolumeclaims") == 0)
+        (strcmp(i->type->key, kind_serviceaccount->key) == 0 && is_named(i->past, "default"));
+    if (strcmp(i->type->key, kind_pvc->key) == 0)
         i->reason = "its data would be lost: delete it yourself";
     return !by_cluster && mp_path(i->live, "metadata.deletionTimestamp").type == MP_END;
 }
@@ -289,7 +288,7 @@ int restore_check_recorded(const struct api_type *t, struct mp recorded, struct 
         what = "deleted and recreated";
     } else if (mp_same(mp_get(then, "resourceVersion"), mp_get(now, "resourceVersion"))) {
         return 0;
-    } else if (strcmp(t->key, "secrets") != 0) {
+    } else if (strcmp(t->key, kind_secret->key) != 0) {
         /* A Secret has no status, and a plan may lack its values, so there any new version is a change. */
         restore_fields(&(struct restore_item){.type = t, .live = recorded}, live,
                        add_unrecorded_path, &paths);

@@ -85,7 +85,7 @@ static bool may_be_replaced(const struct undo_step *step)
         if (undo_step_is_of(step, kept[i])) return false;
     /* An allocated ResourceClaim cannot be recreated, because its finalizer keeps it until its pods have ended. */
     if (protects_allocation(step->now)) return false;
-    return !undo_step_is_of(step, "pods") ||
+    return !undo_step_is_of(step, kind_pod->key) ||
            mp_is(mp_path(step->wanted, "spec.restartPolicy"), "Always");
 }
 
@@ -101,7 +101,7 @@ static void fit_to_successor(struct undo_steps *s, struct undo_step *step)
     buf_auto struct buf body = BUF_INIT;
     if (!values_same(mp_path(step->wanted, "spec.volumeName"),
                      mp_path(step->now, "spec.volumeName")) &&
-        undo_step_is_of(step, "persistentvolumeclaims")) {
+        undo_step_is_of(step, kind_pvc->key)) {
         undo_step_skip(step, "it was recreated with another volume: delete it and restore it",
                        true);
         return;
@@ -136,7 +136,7 @@ static const struct undo_step *service_of(const struct undo_steps *s, const stru
 {
     for (const struct undo_step *i = s->items; i < s->items + s->count; i++)
         if (strcmp(i->name, of->name) == 0 && strcmp(i->ns, of->ns) == 0 &&
-            undo_step_is_of(i, "services"))
+            undo_step_is_of(i, kind_service->key))
             return i;
     return NULL;
 }
@@ -147,7 +147,7 @@ static void ask_restore(struct undo_steps *s, struct undo_step *step)
 {
     struct restore_plan plan = {0};
     const struct undo_step *service =
-        undo_step_is_of(step, "endpoints") ? service_of(s, step) : NULL;
+        undo_step_is_of(step, kind_endpoints->key) ? service_of(s, step) : NULL;
     const char *reason = "the cluster or its owner manages it";
     if (service && service->wanted.type != MP_END)
         restore_plan_add(&plan, service->type, service->wanted, (struct mp){0});
@@ -167,9 +167,9 @@ static void decide(struct undo_steps *s, struct undo_step *step)
     if (step->action == UNDO_NONE) return;
     if (step->action == UNDO_CHANGE)
         fit_change(s, step);
-    else if (undo_step_is_of(step, "nodes"))
+    else if (undo_step_is_of(step, kind_node->key))
         undo_step_skip(step, "Nodes are registered by their own machines", false);
-    else if (step->action == UNDO_DELETE && undo_step_is_of(step, "persistentvolumes"))
+    else if (step->action == UNDO_DELETE && undo_step_is_of(step, kind_pv->key))
         undo_step_skip(step, "its data could be lost: delete it yourself", false);
     else
         ask_restore(s, step);
@@ -218,7 +218,8 @@ size_t undo_step_conflicts(const struct undo_step *step, bool only_overlaps)
 
 struct str undo_step_helm_release(const struct undo_step *step)
 {
-    bool may_be_record = undo_step_is_of(step, "secrets") || undo_step_is_of(step, "configmaps");
+    bool may_be_record =
+        undo_step_is_of(step, kind_secret->key) || undo_step_is_of(step, kind_configmap->key);
     return may_be_record ? release_of_helm_record(str_of(step->name)) : (struct str){0};
 }
 
@@ -249,7 +250,7 @@ static long place_of(const struct undo_step *step)
     enum { FAR = 1000 };
     long rank = (long)restore_rank(step->type);
     if (step->action != UNDO_DELETE) return rank;
-    return undo_step_is_of(step, "services") ? -1 : FAR - rank;
+    return undo_step_is_of(step, kind_service->key) ? -1 : FAR - rank;
 }
 
 static int by_place(const void *a, const void *b)
@@ -360,7 +361,7 @@ bool undo_step_needs_patch(const struct undo_step *step)
 {
     bool is_secret = secret_values_are_in_resource(str_of(step->type->key), str_of(step->name));
     return step->action == UNDO_CHANGE &&
-           (undo_step_is_of(step, "pods") || undo_step_has_digests(step) ||
+           (undo_step_is_of(step, kind_pod->key) || undo_step_has_digests(step) ||
             (is_secret && mp_get(step->now, "data").type == MP_END));
 }
 

@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "proto/object/pod_claims.h"
 #include "proto/record/record.h"
+#include "proto/schema/schema.h"
 
 /* ---- Fields that a recreated object does not inherit */
 
@@ -120,11 +121,11 @@ static void untie(const struct api_type *t, struct buf *out)
 {
     keep_ties(out, (struct mp){0}, "metadata.labels");
     keep_ties(out, (struct mp){0}, "metadata.annotations");
-    if (strcmp(t->key, "resourceclaims.resource.k8s.io") == 0) drop_allocation_finalizer(out);
+    if (strcmp(t->key, kind_resourceclaim->key) == 0) drop_allocation_finalizer(out);
     /* With its old time, a recreated taint would evict at once, whatever the claims tolerate. */
-    if (strcmp(t->key, "devicetaintrules.resource.k8s.io") == 0)
+    if (strcmp(t->key, kind_devicetaintrule->key) == 0)
         manifest_remove(out, "spec.taint.timeAdded");
-    if (strcmp(t->key, "jobs.batch") != 0) return;
+    if (strcmp(t->key, kind_job->key) != 0) return;
     if (mp_bool(mp_path(mp_read_buf(out), "spec.manualSelector"), false)) return;
     manifest_remove(out, "spec.selector");
     keep_ties(out, (struct mp){0}, "spec.template.metadata.labels");
@@ -177,11 +178,11 @@ static void set_token_data(struct mp past, struct mp live, struct buf *out)
 static void keep_generated(const struct api_type *t, struct mp past, struct mp live,
                            struct buf *out)
 {
-    if (strcmp(t->key, "serviceaccounts") == 0) set_account_secrets(past, live, out);
-    if (strcmp(t->key, "secrets") == 0 &&
+    if (strcmp(t->key, kind_serviceaccount->key) == 0) set_account_secrets(past, live, out);
+    if (strcmp(t->key, kind_secret->key) == 0 &&
         mp_is(mp_get(past, "type"), "kubernetes.io/service-account-token"))
         set_token_data(past, live, out);
-    if (strcmp(t->key, "clusterroles.rbac.authorization.k8s.io") == 0 && live.type != MP_END &&
+    if (strcmp(t->key, kind_clusterrole->key) == 0 && live.type != MP_END &&
         mp_get(past, "aggregationRule").count)
         manifest_set(out, "rules", mp_get(live, "rules"));
 }
@@ -205,7 +206,7 @@ void recreate_new_body(const struct api_type *t, struct mp past, owner_uid_fn *o
     untie(t, out);
     set_owners(out, owner, ctx);
     keep_generated(t, past, (struct mp){0}, out);
-    if (strcmp(t->key, "pods") == 0 &&
+    if (strcmp(t->key, kind_pod->key) == 0 &&
         !recreate_keeps_node(mp_path(past, "metadata.managedFields")))
         manifest_remove(out, "spec.nodeName");
 }
@@ -234,7 +235,7 @@ void recreate_changed_body(const struct api_type *t, struct mp past, struct mp l
     keep_generated(t, past, live, out);
     keep_ties(out, live, "metadata.labels");
     keep_ties(out, live, "metadata.annotations");
-    if (strcmp(t->key, "deployments.apps") == 0) keep_rollout_number(live, out);
+    if (strcmp(t->key, kind_deployment->key) == 0) keep_rollout_number(live, out);
     manifest_remove(out, "metadata.deletionTimestamp");
     manifest_remove(out, "metadata.deletionGracePeriodSeconds");
 }

@@ -235,9 +235,8 @@ static int apiserver_bundle_authorities(const char *path, struct error *err)
 static bool apiserver_has_initial_objects(struct world *w)
 {
     istr ns = istr_of("default");
-    const struct kind *binding = kind_by_key(STR("rolebindings.rbac.authorization.k8s.io"));
     return world_get(w, kind_service, ns, STR("kubernetes")) &&
-           world_first(w, binding, istr_of("kube-system")) &&
+           world_first(w, kind_binding, istr_of("kube-system")) &&
            (!apiserver_adds("serviceaccount") ||
             world_get(w, kind_serviceaccount, ns, STR("default")));
 }

@@ -96,22 +96,20 @@ static int print_policy(struct preflight *p, const struct kind_version *listed, 
     return 0;
 }
 
-#define ADMISSION_GROUP ".admissionregistration.k8s.io"
-
 int preflight_servers(struct preflight *p, struct error *err)
 {
     static const struct {
-        const char *key;
+        const struct kind *const *kind;
         preflight_item_fn *check;
     } checks[] = {
-        {.key = "mutatingwebhookconfigurations" ADMISSION_GROUP, .check = check_webhooks},
-        {.key = "validatingwebhookconfigurations" ADMISSION_GROUP, .check = check_webhooks},
-        {.key = "mutatingadmissionpolicybindings" ADMISSION_GROUP, .check = print_policy},
-        {.key = "validatingadmissionpolicybindings" ADMISSION_GROUP, .check = print_policy},
-        {.key = "apiservices.apiregistration.k8s.io", .check = check_api_service},
+        {.kind = &kind_mutating_webhooks, .check = check_webhooks},
+        {.kind = &kind_validating_webhooks, .check = check_webhooks},
+        {.kind = &kind_mutating_binding, .check = print_policy},
+        {.kind = &kind_validating_binding, .check = print_policy},
+        {.kind = &kind_apiservice, .check = check_api_service},
     };
     int rc = 0;
     for (size_t i = 0; !rc && i < COUNT_OF(checks); i++)
-        rc = preflight_list(p, kind_by_key(str_of(checks[i].key)), checks[i].check, NULL, err);
+        rc = preflight_list(p, *checks[i].kind, checks[i].check, NULL, err);
     return rc;
 }

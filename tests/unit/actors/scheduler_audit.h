@@ -208,7 +208,7 @@ static inline void audit_resident(struct scheduler *s, struct world *w, istr nod
     assert_ptr_equal(r->pod, now.pod);
     if (r->state != now.state) assert_true(r->state == RESIDENT_TERMINATING && !pod->deleted_s);
     uint32_t guards = 0;
-    for (struct actor *b = world_first(w, s->kind_budget, pod->id->ns); b;
+    for (struct actor *b = world_first(w, kind_pdb, pod->id->ns); b;
          b = world_next(b, pod->id->ns)) {
         struct selector *selector = NULL;
         selector_from_doc(doc_path(b->object->body, "spec.selector"), &selector, NULL);

@@ -35,7 +35,7 @@ static const struct claim_user *first_user_from(const struct attacher *a,
     struct str name = mp_str(mp_get(ref, "name"));
     istr ns = name.n ? istr_find(mp_str(mp_get(ref, "namespace"))) : NULL;
     const struct object *claim = ns ? world_get(w, kind_pvc, ns, name) : NULL;
-    const struct object *driver = world_get(w, a->kinds.driver, NULL, volume_driver(volume));
+    const struct object *driver = world_get(w, kind_csidriver, NULL, volume_driver(volume));
     if (driver && !mp_bool(doc_path(driver->body, "spec.attachRequired"), true)) return NULL;
     if (!claim || !claim_is_bound(claim) || volume_of_claim(w, claim) != volume) return NULL;
     const struct claim_users *users = system_claim_users(a->reconciler.system);
@@ -54,13 +54,13 @@ static bool is_for_many_nodes(const struct object *volume)
     return mp_list_has(modes, STR("ReadWriteMany")) || mp_list_has(modes, STR("ReadOnlyMany"));
 }
 
-static void attachment_create(struct attacher *a, struct work_item *item,
-                              const struct object *volume, istr node, const char *name)
+static void attachment_create(struct work_item *item, const struct object *volume, istr node,
+                              const char *name)
 {
     struct record_field spec = FIELD_MAP(
         "spec", FIELD_TEXT("attacher", volume_driver(volume)), FIELD_TEXT("nodeName", node),
         FIELD_MAP("source", FIELD_TEXT("persistentVolumeName", object_name(volume))));
-    struct command *c = work_item_create(item, a->kinds.attachment, NULL, str_of(name),
+    struct command *c = work_item_create(item, kind_attachment, NULL, str_of(name),
                                          RECORD_DOC(FIELD_MAP("metadata", FIELD_NONE), spec));
     c->status = RECORD_DOC(FIELD_BOOL("attached", false));
     work_item_send(item, c);
@@ -109,7 +109,7 @@ static void attach_to_node(struct attacher *a, struct work_item *item, const str
     if (!user) return;
     const struct attachment_set *present = attachments_of(&a->by_volume, object_name(volume));
     struct csi_hashed name = attachment_name(volume, node);
-    const struct object *own = world_get(w, a->kinds.attachment, NULL, str_of(name.text));
+    const struct object *own = world_get(w, kind_attachment, NULL, str_of(name.text));
     bool waits = false;
     if (own) {
         tell_attach_error(a, volume, user, own);
@@ -117,7 +117,7 @@ static void attach_to_node(struct attacher *a, struct work_item *item, const str
     } else if (!world_get(w, kind_node, NULL, istr_str(node))) {
         waits = true;
     } else if (is_for_many_nodes(volume)) {
-        attachment_create(a, item, volume, node, name.text);
+        attachment_create(item, volume, node, name.text);
     } else if (present->count) {
         for (; user; user = attach_next_user(user, istr_str(node)))
             tell_attached_elsewhere(a, volume, user->pod->object, present->items[0]);
@@ -137,7 +137,7 @@ static istr choose_node(const struct attacher *a, const struct object *volume)
         if (oldest && oldest->created_revision < user->created_revision) continue;
         if (!world_get(w, kind_node, NULL, istr_str(user->node))) continue;
         struct csi_hashed name = attachment_name(volume, user->node);
-        if (!world_get(w, a->kinds.attachment, NULL, str_of(name.text))) oldest = user;
+        if (!world_get(w, kind_attachment, NULL, str_of(name.text))) oldest = user;
     }
     return oldest ? oldest->node : NULL;
 }
@@ -171,7 +171,7 @@ void attach_volume(struct attacher *a, struct work_item *item, const struct obje
         !is_for_many_nodes(volume) && !attachments_of(&a->by_volume, object_name(volume))->count;
     istr node = chooses ? choose_node(a, volume) : NULL;
     if (node)
-        attachment_create(a, item, volume, node, attachment_name(volume, node).text);
+        attachment_create(item, volume, node, attachment_name(volume, node).text);
     else
         queue_each_node(a, item, volume);
 }

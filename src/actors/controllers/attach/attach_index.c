@@ -140,7 +140,7 @@ static void queue_node_of(struct work_queue *q, const struct object *attachment,
 static void queue_everything(struct reconciler *r, uint64_t cause)
 {
     work_queue_scan(&r->queue, kind_pv, NULL, queue_if_csi, cause);
-    work_queue_scan(&r->queue, attacher_of(r)->kinds.attachment, NULL, queue_node_of, cause);
+    work_queue_scan(&r->queue, kind_attachment, NULL, queue_node_of, cause);
 }
 
 static void attach_changed(struct reconciler *r, const struct change *change)
@@ -157,9 +157,9 @@ static void attach_changed(struct reconciler *r, const struct change *change)
         add_volume_of(&c, any->id->ns, object_name(any));
     } else if (kind == kind_pv) {
         if (volume_driver(any).n) add_attached(&c, object_name(any));
-    } else if (kind == c.attacher->kinds.driver) {
+    } else if (kind == kind_csidriver) {
         queue_everything(r, c.revision);
-    } else if (kind == c.attacher->kinds.attachment) {
+    } else if (kind == kind_attachment) {
         index_change(c.attacher, change->before, change->after);
         if (!attachment_node(any).n || !attachment_volume(any).n) return;
         add_node(&c, attachment_node(any));
@@ -202,7 +202,6 @@ static void attach_answered(struct reconciler *r, struct work_item *item,
 static void attach_init(struct reconciler *r, const struct controller_times *times)
 {
     (void)times;
-    attacher_of(r)->kinds = driver_kinds();
     attacher_of(r)->recorder = recorder_new(r->system, "attachdetach-controller", r->queue.user);
 }
 

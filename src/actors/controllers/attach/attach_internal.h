@@ -19,7 +19,6 @@
 
 struct attacher {
     struct reconciler reconciler;
-    struct driver_kinds kinds;
     struct recorder *recorder;
     /* These map a node name and a volume name to a struct attachment_set. */
     struct map by_node, by_volume;

@@ -12,7 +12,6 @@ static struct autoscaler *autoscaler_of(struct reconciler *r)
 static void autoscaler_init(struct reconciler *r, const struct controller_times *times)
 {
     struct autoscaler *c = autoscaler_of(r);
-    c->kind = kind_by_key(STR("horizontalpodautoscalers.autoscaling"));
     c->recorder = recorder_new(r->system, "horizontal-pod-autoscaler", r->queue.user);
     pod_finder_init(&c->finder, r->world, &r->subscriber);
     c->sync_ms = times->autoscaler_sync_ms;
@@ -44,7 +43,7 @@ static void hpa_changed(struct autoscaler *c, const struct change *change)
     } else if (!before || before->body != after->body) {
         struct scaler *s = map_get(&c->scalers, &after->id->uid, sizeof after->id->uid);
         if (s) s->next_ms = 0;
-        work_queue_add(&c->reconciler.queue, c->kind, after->id->ns, object_name(after),
+        work_queue_add(&c->reconciler.queue, kind_hpa, after->id->ns, object_name(after),
                        change->revision);
     }
 }
@@ -55,7 +54,7 @@ static void autoscaler_changed(struct reconciler *r, const struct change *change
     const struct kind *kind = change_object(change)->id->kind;
     if (kind == kind_pod)
         scalers_pod_changed(c, change->before, change->after);
-    else if (kind == c->kind)
+    else if (kind == kind_hpa)
         hpa_changed(c, change);
 }
 
@@ -75,14 +74,14 @@ static void autoscaler_add_all(struct reconciler *r)
     struct autoscaler *c = autoscaler_of(r);
     c->leads_since_ms = controller_now_ms(r->system);
     c->term++;
-    work_queue_scan(&r->queue, c->kind, NULL, hpa_enqueue, 0);
+    work_queue_scan(&r->queue, kind_hpa, NULL, hpa_enqueue, 0);
 }
 
 static void autoscaler_reconcile(struct reconciler *r, struct work_item *item)
 {
     struct autoscaler *c = autoscaler_of(r);
     uint64_t now_ms = r->queue.now_ms;
-    struct object *hpa = world_get(r->world, c->kind, item->ns, work_item_name(item));
+    struct object *hpa = world_get(r->world, kind_hpa, item->ns, work_item_name(item));
     if (!hpa || hpa->deleted_s) return;
     struct scaler *s = scaler_get(c, hpa);
     if (now_ms >= s->next_ms) {

@@ -25,7 +25,6 @@
 
 struct autoscaler {
     struct reconciler reconciler;
-    const struct kind *kind; /* The kind HorizontalPodAutoscaler. */
     struct recorder *recorder;
     uint32_t sync_ms;
     uint64_t leads_since_ms;

@@ -159,7 +159,7 @@ static void on_scaled(struct command *command, const struct result *r)
         if (e->has_announced_zero) send_status(e);
         /* The target has changed since it was read, so the HPA is evaluated again. */
         if (s) s->next_ms = 0;
-        work_queue_add(&c->reconciler.queue, c->kind, e->hpa->id->ns, object_name(e->hpa),
+        work_queue_add(&c->reconciler.queue, kind_hpa, e->hpa->id->ns, object_name(e->hpa),
                        e->cause);
         evaluation_free(e);
         return;

@@ -118,7 +118,7 @@ static void call_answered(struct api_call *call)
     c->calls--;
     if (--s->answers_missing) return;
     s->next_ms = 0;
-    work_queue_add(&c->reconciler.queue, c->kind, s->id->ns, str_of(s->id->name), s->asked_cause);
+    work_queue_add(&c->reconciler.queue, kind_hpa, s->id->ns, str_of(s->id->name), s->asked_cause);
 }
 
 void scaler_forget_answers(struct scaler *s)

@@ -16,7 +16,7 @@ static void disruption_changed(struct reconciler *r, const struct change *change
     const struct kind *kind = change_object(change)->id->kind;
     if (kind == kind_pod)
         disruption_pod_changed(c, change->before, change->after, change->revision);
-    else if (kind == c->kind_budget)
+    else if (kind == kind_pdb)
         disruption_budget_changed(c, change->before, change->after, change->revision);
     if (kind == kind_pod) stale_target_queue(&r->queue, change->after, change->revision);
     if (c->budgets.count) disruption_controller_changed(c, change);
@@ -29,7 +29,7 @@ static void disruption_restored(struct reconciler *r)
 
 static void disruption_add_all(struct reconciler *r)
 {
-    work_queue_add_all(&r->queue, disruption_of(r)->kind_budget);
+    work_queue_add_all(&r->queue, kind_pdb);
     if (disruption_of(r)->has_seen_targets)
         work_queue_scan(&r->queue, kind_pod, NULL, stale_target_queue, 0);
 }
@@ -49,7 +49,6 @@ static void disruption_init(struct reconciler *r, const struct controller_times 
 {
     struct disruption *c = disruption_of(r);
     r->queue.pause_ms = times->status_every_ms;
-    c->kind_budget = kind_by_key(STR("poddisruptionbudgets.policy"));
     pod_finder_init(&c->finder, r->world, &r->subscriber);
     c->recorder = recorder_new(r->system, "controllermanager", r->queue.user);
 }

@@ -13,7 +13,7 @@ bool pod_is_healthy(const struct object *pod)
 void budget_enqueue(struct budget *b, uint64_t revision)
 {
     struct disruption *c = b->controller;
-    work_queue_add(&c->reconciler.queue, c->kind_budget, b->ns, object_name(b->object), revision);
+    work_queue_add(&c->reconciler.queue, kind_pdb, b->ns, object_name(b->object), revision);
 }
 
 /* --- pods --- */

@@ -40,7 +40,6 @@ struct budget { /* A PodDisruptionBudget together with the pods that it selects.
 
 struct disruption {
     struct reconciler reconciler;
-    const struct kind *kind_budget;
     struct map budgets; /* Maps a UID to its struct budget. */
     struct selector_index index;
     struct list_index controllers; /* The struct pod_controller of all budgets, by UID. */

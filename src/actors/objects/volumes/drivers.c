@@ -2,16 +2,6 @@
 
 #include "actors/objects/volumes/claims.h"
 
-struct driver_kinds driver_kinds(void)
-{
-    return (struct driver_kinds){
-        .driver = kind_by_key(STR("csidrivers.storage.k8s.io")),
-        .node = kind_by_key(STR("csinodes.storage.k8s.io")),
-        .capacity = kind_by_key(STR("csistoragecapacities.storage.k8s.io")),
-        .attachment = kind_by_key(STR("volumeattachments.storage.k8s.io")),
-    };
-}
-
 struct str volume_driver(const struct object *volume)
 {
     return volume ? mp_str(doc_path(volume->body, "spec.csi.driver")) : (struct str){0};

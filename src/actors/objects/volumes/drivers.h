@@ -4,11 +4,6 @@
 
 #include "actors/objects/world/world.h"
 
-struct driver_kinds {
-    const struct kind *driver, *node, *capacity, *attachment;
-};
-struct driver_kinds driver_kinds(void);
-
 /* Returns the CSI driver of a PersistentVolume. The result is empty if `volume` is NULL or is not a CSI volume. */
 struct str volume_driver(const struct object *volume);
 /* Returns the PersistentVolume that is bound to the claim, or NULL. */

@@ -113,7 +113,7 @@ bool driver_index_use(struct driver_index *x, istr node, istr ns, struct str pod
             tally_down(&x->claims, on);
         }
     }
-    const struct object *csi_node = world_get(x->world, x->kinds.node, NULL, istr_str(node));
+    const struct object *csi_node = world_get(x->world, kind_csinode, NULL, istr_str(node));
     mp_each(it, drivers_of(csi_node))
         if (mp_path(it.value, "allocatable.count").type == MP_INT) return true;
     return false;
@@ -126,7 +126,7 @@ struct str driver_of_claim(const struct driver_index *x, const struct object *cl
     const struct object *class = storage_class_of(x->world, claim);
     struct str name = class ? mp_str(doc_path(class->body, "provisioner")) : (struct str){0};
     bool is_driver = name.n && (driver_is_registered(x, name) ||
-                                world_get(x->world, x->kinds.driver, NULL, name));
+                                world_get(x->world, kind_csidriver, NULL, name));
     return is_driver ? name : (struct str){0};
 }
 
@@ -161,14 +161,14 @@ static bool is_full(const struct driver_index *x, const struct driver_need *need
 
 bool driver_is_required(const struct driver_index *x, struct str name)
 {
-    const struct object *driver = world_get(x->world, x->kinds.driver, NULL, name);
+    const struct object *driver = world_get(x->world, kind_csidriver, NULL, name);
     return driver && mp_bool(doc_path(driver->body, "spec.preventPodSchedulingIfMissing"), false);
 }
 
 enum driver_obstacle driver_obstacle(const struct driver_index *x, const struct driver_need *need,
                                      const struct object *node)
 {
-    const struct object *csi_node = world_get(x->world, x->kinds.node, NULL, object_name(node));
+    const struct object *csi_node = world_get(x->world, kind_csinode, NULL, object_name(node));
     mp_each(it, drivers_of(csi_node)) {
         if (!mp_is(mp_get(it.value, "name"), need->name)) continue;
         int64_t limit = mp_i64(mp_path(it.value, "allocatable.count"), INT64_MAX);
@@ -227,7 +227,7 @@ static void room_count(struct driver_index *x, const struct object *capacity, bo
 bool driver_reports_capacity(const struct driver_index *x, const struct object *class)
 {
     const struct object *driver =
-        world_get(x->world, x->kinds.driver, NULL, mp_str(doc_path(class->body, "provisioner")));
+        world_get(x->world, kind_csidriver, NULL, mp_str(doc_path(class->body, "provisioner")));
     return driver && mp_bool(doc_path(driver->body, "spec.storageCapacity"), false);
 }
 
@@ -256,7 +256,7 @@ bool driver_has_capacity(const struct driver_index *x, const struct object *clas
 
 void driver_index_changed(struct driver_index *x, const struct change *c)
 {
-    if ((c->after ? c->after : c->before)->id->kind == x->kinds.node) {
+    if ((c->after ? c->after : c->before)->id->kind == kind_csinode) {
         csi_node_changed(x, c->before, c->after);
         return;
     }
@@ -276,5 +276,4 @@ void driver_index_restored(struct driver_index *x, struct world *w)
 {
     driver_index_free(x);
     x->world = w;
-    x->kinds = driver_kinds();
 }

@@ -6,7 +6,6 @@
 
 struct driver_index {
     struct world *world;
-    struct driver_kinds kinds;
     struct map claims; /* Maps a node's name to the claims that its pods use. */
     /* Maps a driver's name to the number of nodes on which it is registered. */
     struct map registered;

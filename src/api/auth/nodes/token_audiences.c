@@ -57,7 +57,7 @@ static bool volume_needs_audience(struct world *w, const struct object *pod, str
         if (names_audience(mp_get(it.value, "serviceAccountToken"), audience)) return true;
     struct str name = driver_of_volume(w, pod, volume, missing);
     const struct object *driver =
-        find_or_note(w, driver_kinds().driver, NULL, name, "csidriver.storage.k8s.io", missing);
+        find_or_note(w, kind_csidriver, NULL, name, "csidriver.storage.k8s.io", missing);
     if (!driver) return false;
     mp_each(it, doc_path(driver->body, "spec.tokenRequests"))
         if (names_audience(it.value, audience)) return true;

@@ -248,7 +248,7 @@ static int check_service(struct transfer *t, struct mp service, bool *is_ready, 
                          struct error *err)
 {
     const struct api_type services = api_type_of_kind(kind_service),
-                          endpoints = api_type_of_kind(kind_by_key(STR("endpoints")));
+                          endpoints = api_type_of_kind(kind_endpoints);
     session_answer_auto struct session_answer own = {0}, addresses = {0};
     buf_auto struct buf own_path = BUF_INIT, addresses_path = BUF_INIT;
     mem_auto char *ns = object_text(service, "namespace"), *name = object_text(service, "name");

@@ -89,7 +89,7 @@ static int claim_volume(struct restore_run *r, const struct restore_item *i, str
     session_answer_auto struct session_answer answer = {0};
     buf_auto struct buf path = BUF_INIT, patch = BUF_INIT;
     mem_auto char *name = object_text(i->past, "spec.volumeName");
-    const struct api_type volumes = api_type_of_kind(kind_by_key(STR("persistentvolumes")));
+    const struct api_type volumes = api_type_of_kind(kind_pv);
     if (!*name) return 0;
     type_path(&volumes, NULL, name, &path);
     int rc = past_cli_ask(r->from->past, path.data, &answer, err);

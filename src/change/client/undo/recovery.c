@@ -164,7 +164,7 @@ static bool fetch_as(struct awaited_object *awaited, struct past_cli *p, const s
 static bool check_endpoints(struct awaited_object *awaited, struct past_cli *p)
 {
     session_answer_auto struct session_answer answer = {0};
-    if (!fetch_as(awaited, p, kind_by_key(STR("endpoints")), &answer)) return false;
+    if (!fetch_as(awaited, p, kind_endpoints, &answer)) return false;
     mp_each(it, mp_get(mp_read_buf(&answer.packed), "subsets"))
         if (mp_get(it.value, "addresses").count) return true;
     buf_puts(&awaited->problem, "it has no ready endpoints");

@@ -90,10 +90,8 @@ static bool calls_out(const struct object *o)
  * them. */
 static unsigned put_no_calls(struct entry_writer *entry, struct world *w)
 {
-    const struct kind *const kinds[] = {
-        kind_by_key(STR("mutatingwebhookconfigurations.admissionregistration.k8s.io")),
-        kind_by_key(STR("validatingwebhookconfigurations.admissionregistration.k8s.io")),
-        kind_apiservice, kind_crd};
+    const struct kind *const kinds[] = {kind_mutating_webhooks, kind_validating_webhooks,
+                                        kind_apiservice, kind_crd};
     unsigned count = 0;
     for (size_t i = 0; i < COUNT_OF(kinds); i++) {
         for (struct actor *a = world_first(w, kinds[i], NULL); a; a = world_next(a, NULL)) {

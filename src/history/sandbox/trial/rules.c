@@ -9,36 +9,30 @@
 #include "proto/object/edit.h"
 #include "proto/schema/schema_prune.h"
 
-#define ADMISSION ".admissionregistration.k8s.io"
-
 static const struct rule_kind {
-    const char *key;
+    const struct kind *const *kind;
     bool merges, places;
     /* For a policy, the kind of binding that must name it before it takes effect. */
-    const char *bindings;
+    const struct kind *const *bindings;
 } rule_kinds[] = {
-    {.key = "resourcequotas"},
-    {.key = "limitranges", .places = true},
-    {.key = "namespaces", .merges = true},
-    {.key = "nodes", .merges = true, .places = true},
-    {.key = "priorityclasses.scheduling.k8s.io"},
-    {.key = "runtimeclasses.node.k8s.io", .places = true},
-    {.key = "validatingadmissionpolicies" ADMISSION,
-     .bindings = "validatingadmissionpolicybindings" ADMISSION},
-    {.key = "validatingadmissionpolicybindings" ADMISSION},
-    {.key = "mutatingadmissionpolicies" ADMISSION,
-     .places = true,
-     .bindings = "mutatingadmissionpolicybindings" ADMISSION},
-    {.key = "mutatingadmissionpolicybindings" ADMISSION, .places = true},
+    {.kind = &kind_quota},
+    {.kind = &kind_limitrange, .places = true},
+    {.kind = &kind_namespace, .merges = true},
+    {.kind = &kind_node, .merges = true, .places = true},
+    {.kind = &kind_priorityclass},
+    {.kind = &kind_runtimeclass, .places = true},
+    {.kind = &kind_validating_policy, .bindings = &kind_validating_binding},
+    {.kind = &kind_validating_binding},
+    {.kind = &kind_mutating_policy, .places = true, .bindings = &kind_mutating_binding},
+    {.kind = &kind_mutating_binding, .places = true},
     /* ConfigMaps, like custom resources, can be parameters of policies. */
-    {.key = "configmaps"},
+    {.kind = &kind_configmap},
 };
 
 static const struct rule_kind *rule_kind_of(const struct kind *kind)
 {
-    const char *key = kind->custom ? "configmaps" : kind->key;
     for (size_t i = 0; i < COUNT_OF(rule_kinds); i++)
-        if (strcmp(rule_kinds[i].key, key) == 0) return &rule_kinds[i];
+        if (*rule_kinds[i].kind == (kind->custom ? kind_configmap : kind)) return &rule_kinds[i];
     return NULL;
 }
 
@@ -231,10 +225,10 @@ const struct trial_rule *trial_rules_match_event(struct trial_rules *r, const st
     return found;
 }
 
-static bool rule_is_bound(const struct trial_rule *one, const char *bindings, struct world *w)
+static bool rule_is_bound(const struct trial_rule *one, const struct kind *bindings,
+                          struct world *w)
 {
-    const struct kind *kind = kind_by_key(str_of(bindings));
-    for (struct actor *a = world_first(w, kind, NULL); a; a = world_next(a, NULL))
+    for (struct actor *a = world_first(w, bindings, NULL); a; a = world_next(a, NULL))
         if (mp_is(doc_path(a->object->body, "spec.policyName"), one->name)) return true;
     return false;
 }
@@ -243,8 +237,8 @@ static bool rule_lacks_policy(const struct trial_rule *one, struct world *w)
 {
     struct str policy = mp_str(doc_path(one->body, "spec.policyName"));
     for (size_t i = 0; i < COUNT_OF(rule_kinds); i++)
-        if (rule_kinds[i].bindings && strcmp(rule_kinds[i].bindings, one->kind->key) == 0)
-            return !world_get(w, kind_by_key(str_of(rule_kinds[i].key)), NULL, policy);
+        if (rule_kinds[i].bindings && *rule_kinds[i].bindings == one->kind)
+            return !world_get(w, *rule_kinds[i].kind, NULL, policy);
     return false;
 }
 
@@ -252,13 +246,14 @@ void trial_rules_put_ineffective(const struct trial_rules *r, struct world *w, s
 {
     for (size_t i = 0; i < r->count; i++) {
         const struct trial_rule *one = &r->items[i];
-        const char *bindings = rule_kind_of(one->kind)->bindings, *kind = one->kind->resource;
+        const struct kind *const *bindings = rule_kind_of(one->kind)->bindings;
+        const char *kind = one->kind->resource;
         if (!one->met && one->merges)
             buf_printf(out, "%s/%s had no effect: no object had that name.\n", kind, one->name);
         else if (!one->met)
             buf_printf(out, "%s/%s had no effect: its namespace, %s, is not part of the replay.\n",
                        kind, one->name, one->ns);
-        else if (bindings && !rule_is_bound(one, bindings, w))
+        else if (bindings && !rule_is_bound(one, *bindings, w))
             buf_printf(out, "%s/%s had no effect: no binding names it.\n", kind, one->name);
         else if (rule_lacks_policy(one, w))
             buf_printf(out, "%s/%s had no effect: its policy does not exist.\n", kind, one->name);

@@ -55,7 +55,7 @@ static void pod_force(struct fixture *s, const char *name)
 
 static struct object *attachment(struct fixture *s, const char *node)
 {
-    return fixture_get(s, driver_kinds().attachment,
+    return fixture_get(s, kind_attachment,
                        csi_attachment_name(STR("disks.example"), STR("h"), str_of(node)).text);
 }
 
@@ -63,19 +63,16 @@ static void attacher_attaches(struct fixture *s, const char *node)
 {
     struct csi_hashed name = csi_attachment_name(STR("disks.example"), STR("h"), str_of(node));
     assert_int_equal(
-        fixture_edit(s, driver_kinds().attachment, name.text, "metadata.finalizers", "['a/b']")
-            .http,
-        200);
-    fixture_set_status(s, driver_kinds().attachment, name.text, "{'attached':true}");
+        fixture_edit(s, kind_attachment, name.text, "metadata.finalizers", "['a/b']").http, 200);
+    fixture_set_status(s, kind_attachment, name.text, "{'attached':true}");
 }
 
 static void attacher_detaches(struct fixture *s, const char *node)
 {
     struct csi_hashed name = csi_attachment_name(STR("disks.example"), STR("h"), str_of(node));
     assert_true(attachment(s, node)->deleted_s);
-    assert_int_equal(
-        fixture_edit(s, driver_kinds().attachment, name.text, "metadata.finalizers", "[]").http,
-        200);
+    assert_int_equal(fixture_edit(s, kind_attachment, name.text, "metadata.finalizers", "[]").http,
+                     200);
 }
 
 static void agent_reports(struct fixture *s, const char *node, bool in_use)
@@ -137,13 +134,12 @@ static void a_volume_moves_when_its_node_lets_go_and_the_attachment_is_gone(void
     agent_reports(s, "n1", false);
     pass(s, 100);
     assert_false(node_lists(s, "n1", "volumesAttached"));
-    fixture_set_status(s, driver_kinds().attachment, attachment(s, "n1")->id->name,
-                       "{'attached':false}");
+    fixture_set_status(s, kind_attachment, attachment(s, "n1")->id->name, "{'attached':false}");
     pass(s, 20000);
     assert_null(attachment(s, "n2"));
     attacher_detaches(s, "n1");
     pass(s, 100);
-    fixture_set_status(s, driver_kinds().attachment, attachment(s, "n2")->id->name,
+    fixture_set_status(s, kind_attachment, attachment(s, "n2")->id->name,
                        "{'attached':false,'attachError':{'message':'no slot'}}");
     pass(s, 100);
     assert_true(was_told(s, "b", "FailedAttachVolume",
@@ -222,19 +218,19 @@ static void shared_volumes_go_to_all_nodes_unless_their_driver_attaches_none(voi
     (void)state;
     struct fixture *s = begin("ReadWriteMany");
     fixture_create(
-        s, driver_kinds().attachment,
+        s, kind_attachment,
         "{'metadata':{'name':'theirs'},'spec':{'attacher':'disks.example','nodeName':'n1',"
         "'source':{'persistentVolumeName':'pv'}}}");
     pod_put(s, "a", "n1");
     pod_put(s, "b", "n2");
     pod_put(s, "c", "n2");
     pass(s, 100);
-    assert_int_equal(world_count(s->world, driver_kinds().attachment), 3);
-    fixture_create(s, driver_kinds().driver,
+    assert_int_equal(world_count(s->world, kind_attachment), 3);
+    fixture_create(s, kind_csidriver,
                    "{'metadata':{'name':'disks.example'},'spec':{'attachRequired':false}}");
     pass(s, 100);
-    assert_int_equal(world_count(s->world, driver_kinds().attachment), 1);
-    assert_true(fixture_has(s, driver_kinds().attachment, "theirs"));
+    assert_int_equal(world_count(s->world, kind_attachment), 1);
+    assert_true(fixture_has(s, kind_attachment, "theirs"));
     fixture_close(s);
 }
 

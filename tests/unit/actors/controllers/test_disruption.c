@@ -13,12 +13,9 @@ static const struct controller_times quick = {
     .event_ttl_ms = 3600 * 1000,
 };
 
-static const struct kind *kind_budget;
-
 static struct fixture *open_fixture(void)
 {
     struct fixture *s = fixture_open(&quick);
-    kind_budget = kind_by_key(STR("poddisruptionbudgets.policy"));
     fixture_create_node(s, "n1");
     return s;
 }
@@ -27,7 +24,7 @@ static void budget(struct fixture *s, const char *limit)
 {
     mem_auto char *text = mem_printf(
         "{'metadata':{'name':'b'},'spec':{%s,'selector':{'matchLabels':{'app':'web'}}}}", limit);
-    fixture_create(s, kind_budget, text);
+    fixture_create(s, kind_pdb, text);
 }
 
 static void ready(struct fixture *s, const char *name, const char *is)
@@ -53,7 +50,7 @@ struct counts {
 static void assert_counts(struct fixture *s, struct counts expected)
 {
     fixture_advance(s, 300);
-    const struct object *b = fixture_get(s, kind_budget, "b");
+    const struct object *b = fixture_get(s, kind_pdb, "b");
     assert_int_equal(fixture_status(b, "expectedPods"), expected.expected);
     assert_int_equal(fixture_status(b, "currentHealthy"), expected.healthy);
     assert_int_equal(fixture_status(b, "desiredHealthy"), expected.desired);
@@ -67,7 +64,7 @@ static void min_available_as_a_number(void **state)
     pod(s, "p1");
     budget(s, "'minAvailable':2");
     assert_counts(s, (struct counts){1, 1, 2, 0});
-    assert_int_equal(fixture_status(fixture_get(s, kind_budget, "b"), "observedGeneration"), 1);
+    assert_int_equal(fixture_status(fixture_get(s, kind_pdb, "b"), "observedGeneration"), 1);
     pod(s, "p2");
     pod(s, "p3");
     assert_counts(s, (struct counts){3, 3, 2, 1});
@@ -80,9 +77,9 @@ static void min_available_as_a_number(void **state)
     assert_false(fixture_delete(s, kind_pod, "p1").removed);
     assert_counts(s,
                   (struct counts){3, 2, 2, 0}); /* it exists until its node has confirmed the end */
-    fixture_edit(s, kind_budget, "b", "spec.minAvailable", "1");
+    fixture_edit(s, kind_pdb, "b", "spec.minAvailable", "1");
     assert_counts(s, (struct counts){3, 2, 1, 1});
-    assert_int_equal(fixture_status(fixture_get(s, kind_budget, "b"), "observedGeneration"), 2);
+    assert_int_equal(fixture_status(fixture_get(s, kind_pdb, "b"), "observedGeneration"), 2);
     uint64_t revision = s->world->revision;
     fixture_edit(s, kind_pod, "p2", "metadata.annotations", "{'a':'b'}");
     fixture_advance(s, 1000);
@@ -136,11 +133,11 @@ static void max_unavailable_as_a_number_or_percentage(void **state)
     assert_counts(s, (struct counts){10, 10, 9, 1});
     ready(s, world_first(s->world, kind_pod, NULL)->object->id->name, "False");
     assert_counts(s, (struct counts){10, 9, 9, 0});
-    fixture_edit(s, kind_budget, "b", "spec.maxUnavailable", "'25%'");
+    fixture_edit(s, kind_pdb, "b", "spec.maxUnavailable", "'25%'");
     assert_counts(s, (struct counts){10, 9, 7, 2});
     fixture_edit(s, kind_replicaset, "one", "spec.replicas", "0");
     fixture_advance(s, 500);
-    assert_int_equal(fixture_status(fixture_get(s, kind_budget, "b"), "disruptionsAllowed"), 0);
+    assert_int_equal(fixture_status(fixture_get(s, kind_pdb, "b"), "disruptionsAllowed"), 0);
     fixture_close(s);
 }
 
@@ -177,7 +174,7 @@ static void assert_condition(struct fixture *s, const char *status, const char *
 {
     fixture_advance(s, 300);
     struct mp condition =
-        status_condition(fixture_get(s, kind_budget, "b")->status, "DisruptionAllowed");
+        status_condition(fixture_get(s, kind_pdb, "b")->status, "DisruptionAllowed");
     assert_true(mp_is(mp_get(condition, "status"), status));
     assert_true(mp_is(mp_get(condition, "reason"), reason));
 }
@@ -242,7 +239,7 @@ static void grant(struct fixture *s, const char *name, int64_t at_s)
                                        "'disruptionsAllowed':1,'observedGeneration':1,"
                                        "'disruptedPods':{'%s':'%s'}}",
                                        name, when);
-    struct command *c = fixture_command_on(COMMAND_STATUS, kind_budget, "b");
+    struct command *c = fixture_command_on(COMMAND_STATUS, kind_pdb, "b");
     c->status = fixture_doc(status);
     assert_int_equal(fixture_send(s, c).http, 200);
 }
@@ -257,11 +254,11 @@ static void a_granted_eviction_counts_until_it_is_carried_out(void **state)
     assert_counts(s, (struct counts){3, 3, 1, 2});
     grant(s, "p1", s->wall_ms / 1000);
     assert_counts(s, (struct counts){3, 2, 1, 1});
-    struct mp granted = status_path(fixture_get(s, kind_budget, "b")->status, "disruptedPods");
+    struct mp granted = status_path(fixture_get(s, kind_pdb, "b")->status, "disruptedPods");
     assert_int_equal(granted.count, 1);
     fixture_delete(s, kind_pod, "p1");
     assert_counts(s, (struct counts){3, 2, 1, 1});
-    granted = status_path(fixture_get(s, kind_budget, "b")->status, "disruptedPods");
+    granted = status_path(fixture_get(s, kind_pdb, "b")->status, "disruptedPods");
     assert_int_equal(granted.count, 0);
     grant(s, "p2", s->wall_ms / 1000);
     assert_counts(s, (struct counts){3, 1, 1, 0});
@@ -333,8 +330,8 @@ static void a_budget_that_a_finalizer_keeps_still_counts(void **state)
     (void)state;
     struct fixture *s = open_fixture();
     budget(s, "'minAvailable':1");
-    fixture_edit(s, kind_budget, "b", "metadata.finalizers", "['a.b/c']");
-    fixture_delete(s, kind_budget, "b");
+    fixture_edit(s, kind_pdb, "b", "metadata.finalizers", "['a.b/c']");
+    fixture_delete(s, kind_pdb, "b");
     pod(s, "one");
     pod(s, "two");
     assert_counts(s, (struct counts){2, 2, 1, 1});
@@ -347,7 +344,7 @@ static void a_pod_with_two_budgets_is_reported(void **state)
     struct fixture *s = open_fixture();
     budget(s, "'minAvailable':1");
     pod(s, "one");
-    fixture_create(s, kind_budget,
+    fixture_create(s, kind_pdb,
                    "{'metadata':{'name':'all'},'spec':{'minAvailable':1,'selector':{}}}");
     pod(s, "two");
     fixture_advance(s, 100);

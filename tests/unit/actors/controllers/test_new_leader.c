@@ -182,7 +182,6 @@ static void remove_pod(struct fixture *s, const char *name)
 static void pods_that_go_before_they_are_known_are_not_counted(void **state)
 {
     (void)state;
-    const struct kind *kind_budget = kind_by_key(STR("poddisruptionbudgets.policy"));
     struct fixture *s = begin("'replicas':5");
     for (char name[] = "a"; *name <= 'v'; ++*name) serve(s, name);
     serve(s, "x");
@@ -193,7 +192,7 @@ static void pods_that_go_before_they_are_known_are_not_counted(void **state)
     fixture_create(s, kind_service,
                    "{'metadata':{'name':'db'},'spec':{'selector':{'app':'db'},"
                    "'ports':[{'port':80}]}}");
-    fixture_create(s, kind_budget,
+    fixture_create(s, kind_pdb,
                    "{'metadata':{'name':'db'},'spec':{'minAvailable':1,"
                    "'selector':{'matchLabels':{'app':'db'}}}}");
     remove_pod(s, "y");
@@ -201,7 +200,7 @@ static void pods_that_go_before_they_are_known_are_not_counted(void **state)
     fixture_run(s, 2000);
     struct mp subsets = doc_path(fixture_get(s, kind_endpoints, "db")->body, "subsets");
     assert_int_equal(mp_get(mp_at(subsets, 0), "addresses").count, 23);
-    assert_int_equal(fixture_status(fixture_get(s, kind_budget, "db"), "currentHealthy"), 23);
+    assert_int_equal(fixture_status(fixture_get(s, kind_pdb, "db"), "currentHealthy"), 23);
     fixture_close(s);
 }
 

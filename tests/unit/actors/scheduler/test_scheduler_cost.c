@@ -29,7 +29,7 @@ static void send_objects(struct sched_fixture *p, const struct kind *kind, unsig
 
 static void create_budget(struct sched_fixture *p)
 {
-    fixture_create(p->fixture, p->scheduler->kind_budget,
+    fixture_create(p->fixture, kind_pdb,
                    "{'metadata':{'name':'all'},'spec':{'selector':{'matchLabels':{'app':'a'}}}}");
     fixture_settle(p->fixture);
 }
@@ -67,7 +67,7 @@ static uint64_t cost_of_replacing_a_pod(unsigned pods)
     assert_in_range(p.fixture->longest_fold, 0, WORK_PER_MS);
     assert_in_range(p.fixture->longest_turn, 0, TURN_MAX);
     mem_auto char *status = mem_printf("{'disruptionsAllowed':1,'desiredHealthy':%u}", pods - 1);
-    fixture_set_status(p.fixture, p.scheduler->kind_budget, "all", status);
+    fixture_set_status(p.fixture, kind_pdb, "all", status);
     uint64_t before = work_done();
     for (unsigned i = 0; i < ROUNDS; i++) {
         mem_auto char *name = mem_printf("o%u", i);
@@ -140,7 +140,7 @@ static uint64_t cost_of_two_small_budgets(unsigned pods)
 {
     enum { ROUNDS = 20 };
     struct sched_fixture p = open_alone();
-    const struct kind *budgets = p.scheduler->kind_budget;
+    const struct kind *budgets = kind_pdb;
     send_objects(&p, kind_node, 0, pods / 10, NODE);
     send_objects(&p, kind_pod, 0, pods, "'spec':{" CONTAINERS "}");
     assert_non_null(world_first(p.fixture->world, kind_pod, NULL)); /* This sorts the pods. */
@@ -194,7 +194,7 @@ static void the_indexes_stay_right_if_every_step_ends_the_turn(void **state)
     f->has_short_turns = true;
     fixture_create(f, kind_priorityclass, "{'metadata':{'name':'high'},'value':10}");
     for (unsigned i = 0; i < 1000; i++) {
-        const struct kind *kinds[] = {kind_pod, kind_pod, kind_node, p.scheduler->kind_budget};
+        const struct kind *kinds[] = {kind_pod, kind_pod, kind_node, kind_pdb};
         const char *const fields[] = {
             "'spec':{'containers':[{'name':'c','resources':{'requests':{'cpu':'1'}}}]}",
             "'spec':{'priorityClassName':'high','containers':[{'name':'c','resources':{'requests':{"

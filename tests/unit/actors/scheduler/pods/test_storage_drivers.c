@@ -23,8 +23,8 @@ static void register_driver(struct sched_fixture *p, const char *node, int limit
         mem_printf("{'name':'disks.example','nodeID':'x','allocatable':{'count':%d}}", limit);
     mem_auto char *text =
         mem_printf("{'metadata':{'name':'%s'},'spec':{'drivers':[%s]}}", node, limit ? driver : "");
-    fixture_delete(p->fixture, driver_kinds().node, node);
-    fixture_create(p->fixture, driver_kinds().node, text);
+    fixture_delete(p->fixture, kind_csinode, node);
+    fixture_create(p->fixture, kind_csinode, text);
 }
 
 static void add_bound_claim(struct sched_fixture *p, const char *name, const char *driver,
@@ -144,7 +144,7 @@ static void volumes_that_are_being_made_count_too(void **state)
 static void add_capacity(struct sched_fixture *p, const char *name, const char *fields)
 {
     mem_auto char *text = mem_printf("{'metadata':{'name':'%s'},%s}", name, fields);
-    fixture_create(p->fixture, driver_kinds().capacity, text);
+    fixture_create(p->fixture, kind_csicapacity, text);
 }
 
 static void a_new_volume_goes_where_its_driver_has_room(void **state)
@@ -153,7 +153,7 @@ static void a_new_volume_goes_where_its_driver_has_room(void **state)
     struct sched_fixture p = sched_open();
     add_node(&p, "n1"), add_node(&p, "n2");
     register_driver(&p, "n1", 9), register_driver(&p, "n2", 9);
-    fixture_create(p.fixture, driver_kinds().driver,
+    fixture_create(p.fixture, kind_csidriver,
                    "{'metadata':{'name':'disks.example'},'spec':{'storageCapacity':true}}");
     create_class(p.fixture, "late", "disks.example", "WaitForFirstConsumer", "");
     add_capacity(&p, "pieces",
@@ -175,10 +175,9 @@ static void a_new_volume_goes_where_its_driver_has_room(void **state)
     sched_advance(&p, 2000);
     assert_true(str_is(selected_node(&p, "large"), "n2"));
     /* The provisioner finds no room after all, and says so. */
-    fixture_delete(p.fixture, driver_kinds().capacity, "new");
+    fixture_delete(p.fixture, kind_csicapacity, "new");
     assert_int_equal(
-        fixture_edit(p.fixture, driver_kinds().capacity, "pieces", "maximumVolumeSize", "'6Gi'")
-            .http,
+        fixture_edit(p.fixture, kind_csicapacity, "pieces", "maximumVolumeSize", "'6Gi'").http,
         200);
     assert_int_equal(fixture_edit(p.fixture, kind_pvc, "large", "metadata.annotations", "{}").http,
                      200);
@@ -220,14 +219,14 @@ static void a_driver_may_keep_pods_from_nodes_that_lack_it(void **state)
     add_node(&p, "n1");
     register_driver(&p, "n1", 0);
     fixture_create(
-        p.fixture, driver_kinds().driver,
+        p.fixture, kind_csidriver,
         "{'metadata':{'name':'disks.example'},'spec':{'preventPodSchedulingIfMissing':true}}");
     sched_create_pod(&p, "a", INLINE);
     sched_advance(&p, 2000);
     sched_assert_waits(
         &p, "a", "0/1 nodes are available: 1 node(s) did not have the CSI driver disks.example.");
-    fixture_edit(p.fixture, driver_kinds().driver, "disks.example",
-                 "spec.preventPodSchedulingIfMissing", "false");
+    fixture_edit(p.fixture, kind_csidriver, "disks.example", "spec.preventPodSchedulingIfMissing",
+                 "false");
     sched_advance(&p, 4000);
     assert_non_null(fixture_get(p.fixture, kind_pod, "a")->node);
     sched_close(&p);
