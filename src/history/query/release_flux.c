@@ -8,6 +8,7 @@
 #include "history/query/release_run.h"
 
 #include "base/mem.h"
+#include "proto/schema/kind_facts.h"
 
 #define KUSTOMIZATIONS "kustomizations.kustomize.toolkit.fluxcd.io"
 #define HELM_RELEASES  "helmreleases.helm.toolkit.fluxcd.io"
@@ -74,22 +75,14 @@ static struct mp body_of_spec(const struct past_event *e)
 static void add_referenced_source(struct release_finder *f, struct release_run *run, struct mp ref,
                                   struct str ns, struct str chart, struct str revision)
 {
-    static const struct {
-        const char *kind, *key;
-    } sources[] = {
-        {.kind = "GitRepository", .key = "gitrepositories.source.toolkit.fluxcd.io"},
-        {.kind = "OCIRepository", .key = "ocirepositories.source.toolkit.fluxcd.io"},
-        {.kind = "HelmRepository", .key = "helmrepositories.source.toolkit.fluxcd.io"},
-    };
+    const char *key =
+        kind_facts_by_name(STR("source.toolkit.fluxcd.io"), mp_str(mp_get(ref, "kind")))->key;
+    const struct kind *kind = key ? kind_by_key(str_of(key)) : NULL;
     struct release_owner source = {mp_str(mp_get(ref, "namespace")), mp_str(mp_get(ref, "name"))};
     struct past_events holder = {0};
     struct str url = {0}, commit = release_parse_commit(revision);
     if (!source.ns.n) source.ns = ns;
-    for (size_t i = 0; i < COUNT_OF(sources); i++) {
-        const struct kind *kind = mp_is(mp_get(ref, "kind"), sources[i].kind)
-                                      ? kind_by_key(str_of(sources[i].key))
-                                      : NULL;
-        if (!kind || !source.name.n || !release_may_list(f, kind, source.ns, source.name)) continue;
+    if (kind && source.name.n && release_may_list(f, kind, source.ns, source.name)) {
         int64_t generation = generation_in(release_status_at(f, kind, source, run->first, &holder));
         const struct past_event *spec = release_spec_at(f, kind, source, run->first, generation);
         url = mp_str(mp_path(body_of_spec(spec), "spec.url"));
