@@ -7,50 +7,11 @@
 #include "kube/recreate/recreate.h"
 #include "proto/log/erasure.h"
 #include "proto/record/record.h"
-#include "proto/schema/schema.h"
-
-/* The order in which types are restored. Custom resources come after all of these, so that their operator is already
- * running. */
-static const char *const order[] = {
-    "namespaces",
-    "customresourcedefinitions.apiextensions.k8s.io",
-    "priorityclasses.scheduling.k8s.io",
-    "storageclasses.storage.k8s.io",
-    "deviceclasses.resource.k8s.io",
-    "devicetaintrules.resource.k8s.io",
-    "serviceaccounts",
-    "clusterroles.rbac.authorization.k8s.io",
-    "roles.rbac.authorization.k8s.io",
-    "clusterrolebindings.rbac.authorization.k8s.io",
-    "rolebindings.rbac.authorization.k8s.io",
-    "networkpolicies.networking.k8s.io",
-    "limitranges",
-    "resourcequotas",
-    "secrets",
-    "configmaps",
-    "persistentvolumes",
-    "persistentvolumeclaims",
-    "resourceclaimtemplates.resource.k8s.io",
-    "resourceclaims.resource.k8s.io",
-    "services",
-    "endpoints",
-    "poddisruptionbudgets.policy",
-    "pods",
-    "replicationcontrollers",
-    "replicasets.apps",
-    "deployments.apps",
-    "statefulsets.apps",
-    "daemonsets.apps",
-    "jobs.batch",
-    "cronjobs.batch",
-};
-enum { RANKS = COUNT_OF(order) };
+#include "proto/schema/kind_facts.h"
 
 size_t restore_rank(const struct api_type *t)
 {
-    size_t i = 0;
-    while (i < RANKS && strcmp(order[i], t->key) != 0) i++;
-    return i;
+    return kind_facts_by_key(str_of(t->key))->order;
 }
 
 static struct mp keep(struct restore_plan *p, struct mp v)

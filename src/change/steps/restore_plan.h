@@ -41,8 +41,7 @@ void restore_plan_add(struct restore_plan *p, const struct api_type *t, struct m
 /* Adds an object that did not exist at the restore point. restore_plan_make drops it again if the cluster created it
  * automatically. */
 void restore_plan_add_new(struct restore_plan *p, const struct api_type *t, struct mp live);
-/* Chooses the action for each object and sorts the items: namespaces and CRDs first, then service accounts and roles,
- * policies, configuration, volumes, Services, and finally workloads. */
+/* Chooses the action for each object, and sorts the items by enum kind_order. */
 void restore_plan_make(struct restore_plan *p);
 /* Returns the type's position in the restore order. */
 size_t restore_rank(const struct api_type *t);

@@ -104,6 +104,27 @@ static void a_namespace_comes_back_in_order_without_what_others_make(void **stat
     restore_plan_free(&p);
 }
 
+static void objects_are_restored_after_what_they_need(void **state)
+{
+    (void)state;
+    static const char *const pairs[][2] = {
+        {"runtimeclasses.node.k8s.io", "pods"},
+        {"clustertrustbundles.certificates.k8s.io", "pods"},
+        {"csidrivers.storage.k8s.io", "persistentvolumes"},
+        {"volumeattributesclasses.storage.k8s.io", "persistentvolumeclaims"},
+        {"ingressclasses.networking.k8s.io", "ingresses.networking.k8s.io"},
+        {"servicecidrs.networking.k8s.io", "services"},
+        {"controllerrevisions.apps", "statefulsets.apps"},
+        {"resourcequotas", "deployments.apps"},
+        {"deployments.apps", "widgets.example.com"},
+        {"widgets.example.com", "validatingwebhookconfigurations.admissionregistration.k8s.io"},
+    };
+    for (size_t i = 0; i < COUNT_OF(pairs); i++)
+        if (restore_rank(&(struct api_type){.key = pairs[i][0]}) >=
+            restore_rank(&(struct api_type){.key = pairs[i][1]}))
+            fail_msg("%s do not precede %s", pairs[i][0], pairs[i][1]);
+}
+
 static void only_what_people_added_is_called_so(void **state)
 {
     static const char *const added[][2] = {
@@ -323,6 +344,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_namespace_comes_back_in_order_without_what_others_make),
+        cmocka_unit_test(objects_are_restored_after_what_they_need),
         cmocka_unit_test(only_what_people_added_is_called_so),
         cmocka_unit_test(new_objects_lack_what_the_cluster_gives),
         cmocka_unit_test(a_deployment_keeps_its_rollout_number),
