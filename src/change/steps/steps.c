@@ -11,6 +11,7 @@
 #include "kube/recreate/recreate.h"
 #include "proto/object/pod_claims.h"
 #include "proto/record/record.h"
+#include "proto/schema/kind_facts.h"
 
 #include <stdlib.h>
 
@@ -77,12 +78,9 @@ static bool protects_allocation(struct mp claim)
  * manifest, and for those that would repeat their work. */
 static bool may_be_replaced(const struct undo_step *step)
 {
-    static const char *const kept[] = {
-        "namespaces",        "nodes",
-        "persistentvolumes", "persistentvolumeclaims",
-        "jobs.batch",        "customresourcedefinitions.apiextensions.k8s.io"};
-    for (size_t i = 0; i < COUNT_OF(kept); i++)
-        if (undo_step_is_of(step, kept[i])) return false;
+    if (kind_key_has(step->type->key, KIND_DATA) || undo_step_is_of(step, kind_node->key) ||
+        undo_step_is_of(step, kind_job->key))
+        return false;
     /* An allocated ResourceClaim cannot be recreated, because its finalizer keeps it until its pods have ended. */
     if (protects_allocation(step->now)) return false;
     return !undo_step_is_of(step, kind_pod->key) ||
@@ -218,8 +216,7 @@ size_t undo_step_conflicts(const struct undo_step *step, bool only_overlaps)
 
 struct str undo_step_helm_release(const struct undo_step *step)
 {
-    bool may_be_record =
-        undo_step_is_of(step, kind_secret->key) || undo_step_is_of(step, kind_configmap->key);
+    bool may_be_record = kind_key_has(step->type->key, KIND_CONFIG);
     return may_be_record ? release_of_helm_record(str_of(step->name)) : (struct str){0};
 }
 

@@ -9,6 +9,7 @@
 
 #include "base/mem.h"
 #include "change/steps/restore_plan.h"
+#include "change/steps/steps.h"
 #include "client/past/moment.h"
 #include "kube/recreate/digests.h"
 #include "kube/recreate/recreate.h"
@@ -123,6 +124,28 @@ static void objects_are_restored_after_what_they_need(void **state)
         if (restore_rank(&(struct api_type){.key = pairs[i][0]}) >=
             restore_rank(&(struct api_type){.key = pairs[i][1]}))
             fail_msg("%s do not precede %s", pairs[i][0], pairs[i][1]);
+}
+
+static bool may_replace_successor(const char *key)
+{
+    buf_auto struct buf plan = BUF_INIT;
+    struct undo_steps steps;
+    mem_auto char *yaml = mem_printf(
+        "items: [{action: change, resource: %s, name: a, uid: new, "
+        "now: {metadata: {uid: new}, spec: {a: 2}}, wanted: {metadata: {uid: old}, spec: {a: 1}}}]",
+        key);
+    undo_steps_make(&steps, parse(yaml, &plan));
+    bool replaces = steps.items[0].replacement.type != MP_END;
+    undo_steps_free(&steps);
+    return replaces;
+}
+
+static void an_undo_replaces_no_object_that_holds_data(void **state)
+{
+    (void)state;
+    assert_true(may_replace_successor("widgets.example.com"));
+    assert_false(may_replace_successor("persistentvolumeclaims"));
+    assert_false(may_replace_successor("volumesnapshots.snapshot.storage.k8s.io"));
 }
 
 static void only_what_people_added_is_called_so(void **state)
@@ -345,6 +368,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_namespace_comes_back_in_order_without_what_others_make),
         cmocka_unit_test(objects_are_restored_after_what_they_need),
+        cmocka_unit_test(an_undo_replaces_no_object_that_holds_data),
         cmocka_unit_test(only_what_people_added_is_called_so),
         cmocka_unit_test(new_objects_lack_what_the_cluster_gives),
         cmocka_unit_test(a_deployment_keeps_its_rollout_number),
