@@ -4,6 +4,7 @@
 #include "actors/system/guarded_objects.h"
 #include "base/mem.h"
 #include "client/catalog.h"
+#include "proto/schema/kind_facts.h"
 
 #include <fnmatch.h>
 #include <stdio.h>
@@ -16,30 +17,10 @@ static bool matches(const char *pattern, struct str text)
 
 bool comparable_omits_type(const char *resource)
 {
-    static const char *const types[] = {
-        "certificatesigningrequests.*",
-        "ciliumendpoints.*",
-        "ciliumidentities.*",
-        "ciliumnodes.*",
-        "controllerrevisions.apps",
-        "csinodes.*",
-        "csistoragecapacities.*",
-        "events",
-        "events.events.k8s.io",
-        "*.extensions",
-        "ipaddresses.networking.k8s.io",
-        "leases.coordination.k8s.io",
-        "nodes",
-        "podcertificaterequests.*",
-        "resourceslices.*",
-        "servicecidrs.*",
-        "storageversionmigrations.*",
-        "volumeattachments.*",
-        "volumesnapshotcontents.*",
-    };
-    for (size_t i = 0; i < COUNT_OF(types); i++)
-        if (!fnmatch(types[i], resource, 0)) return true;
-    return false;
+    /* Users write the EndpointSlices of a Service without a selector, so those are judged one by one. */
+    if (!strcmp(resource, kind_endpointslice->key)) return false;
+    return kind_key_has(resource, KIND_MADE_BY_CLUSTER | KIND_LOCAL) ||
+           !strcmp(resource, kind_node->key) || str_ends(str_of(resource), ".extensions");
 }
 
 /* An object is omitted if it matches every pattern of a row. Its `label` or `annotation` must have the `value`. */

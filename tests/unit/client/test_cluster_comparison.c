@@ -55,6 +55,16 @@ static void values_that_the_cluster_chose_are_left_out(void **state)
     }
 }
 
+static void types_that_describe_one_cluster_are_left_out(void **state)
+{
+    (void)state;
+    assert_true(comparable_omits_type("storageversions.internal.apiserver.k8s.io"));
+    assert_true(comparable_omits_type("events.events.k8s.io"));
+    assert_true(comparable_omits_type("ciliumnodes.cilium.io"));
+    assert_false(comparable_omits_type("endpointslices.discovery.k8s.io"));
+    assert_false(comparable_omits_type("resourceslices.example.com"));
+}
+
 #define RBAC      ".rbac.authorization.k8s.io"
 #define ADMISSION ".admissionregistration.k8s.io"
 #define ITEM(resource, name, object)                                                               \
@@ -126,6 +136,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(values_that_the_cluster_chose_are_left_out),
+        cmocka_unit_test(types_that_describe_one_cluster_are_left_out),
         cmocka_unit_test(a_workload_depends_on_what_names_or_selects_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
