@@ -12,6 +12,7 @@
 #include "proto/node/simulated_node.h"
 #include "proto/object/edit.h"
 #include "proto/object/object_fields.h"
+#include "proto/schema/kind_facts.h"
 #include "proto/schema/kind_holds.h"
 
 #include <sodium.h>
@@ -33,9 +34,7 @@ struct extract {
     struct extract_options options;
     struct capsule *c;
     char original[UID_TEXT]; /* The ID of the source cluster. */
-    /* For each built-in kind index, whether this cluster-scoped kind is included. */
-    bool *needed;
-    bool exists; /* Whether the namespace existed at any time in the period. */
+    bool exists;             /* Whether the namespace existed at any time in the period. */
     /* A recording may lack the Namespace and the Nodes, because the recorder may not read them. */
     bool has_recorded_contents, has_nodes;
     bool lacks_legacy;
@@ -46,27 +45,6 @@ struct extract {
     struct map definitions; /* Maps each CRD's name to its struct definition_use. */
     struct buf revisions;   /* An array of uint64_t with the original revision of each event. */
     uint64_t made_up;       /* The number of placeholder objects created so far. */
-};
-
-/* The cluster-scoped kinds that determine whether a namespace's objects are admitted, and where its pods run. */
-static const char *const needed_kinds[] = {
-    "namespaces",
-    "nodes",
-    "persistentvolumes",
-    "priorityclasses.scheduling.k8s.io",
-    "runtimeclasses.node.k8s.io",
-    "ingressclasses.networking.k8s.io",
-    "storageclasses.storage.k8s.io",
-    "csidrivers.storage.k8s.io",
-    "csinodes.storage.k8s.io",
-    "deviceclasses.resource.k8s.io",
-    "devicetaintrules.resource.k8s.io",
-    "resourceslices.resource.k8s.io",
-    "clustertrustbundles.certificates.k8s.io",
-    "mutatingadmissionpolicies.admissionregistration.k8s.io",
-    "mutatingadmissionpolicybindings.admissionregistration.k8s.io",
-    "validatingadmissionpolicies.admissionregistration.k8s.io",
-    "validatingadmissionpolicybindings.admissionregistration.k8s.io",
 };
 
 /* --- what the capsule includes --- */
@@ -89,7 +67,8 @@ static bool extract_includes(const struct extract *x, const struct kind *kind, s
     if (kind == kind_secret && !x->options.secret_names) return false;
     if (extract_is_definition(kind)) return true;
     if (kind->namespaced) return str_is(ns, x->options.ns);
-    return kind == kind_namespace ? str_is(name, x->options.ns) : x->needed[kind->index];
+    return kind == kind_namespace ? str_is(name, x->options.ns)
+                                  : kind_has(kind, KIND_NEEDED_BY_FORKS);
 }
 
 /* CRDs are always followed, because the capsule needs those of its custom resources. */
@@ -297,9 +276,6 @@ struct extract *extract_begin(const struct extract_options *options, struct worl
     x->c->state->format = then->format;
     snprintf(x->c->head.ns, sizeof x->c->head.ns, "%s", options->ns);
     snprintf(x->original, sizeof x->original, "%s", then->cluster);
-    x->needed = mem_zalloc(kind_builtin_count() * sizeof *x->needed);
-    for (size_t i = 0; i < COUNT_OF(needed_kinds); i++)
-        x->needed[kind_by_key(str_of(needed_kinds[i]))->index] = true;
     capsule_each_object(then, extract_object, x);
     return x;
 }
@@ -411,7 +387,6 @@ struct capsule *extract_finish(struct extract *x)
     map_free(&x->definitions);
     buf_free(&x->revisions);
     arena_free(x->arena);
-    mem_free(x->needed);
     mem_free(x);
     return c;
 }
