@@ -1,17 +1,19 @@
 #include "history/sandbox/capsule/vocabulary.h"
 
 #include "base/mem.h"
+#include "proto/schema/schema.h"
 
 #include <ctype.h>
 
-/* The words in the messages of controllers, the scheduler, admission and nodes, and in the placeholders. A word that is
- * missing here is only hidden in capsules. The list is split because C limits the length of a string literal. */
+/* The words in the messages of controllers, the scheduler, admission and nodes, and in the placeholders, apart from the
+ * names of resources. A word that is missing here is only hidden in capsules. The list is split because C limits the
+ * length of a string literal. */
 static const char *const message_words[] = {
     "a able about above absolute accept acceptable accepted access accessmode accommodate account "
     "accounts active add added address addresses adds adj admission adopt advance affinity after "
     "again agent alarm all allocatable allocate allocated allow allowed allowlisted "
     "allowprivilegeescalation already also always amount an and annotate annotations announce "
-    "another answer answered answers anti any api apiservice apiservices apparmor application "
+    "another answer answered answers anti any api apiservice apparmor application "
     "applied apply applyconfiguration applying approving apps are array arrays arrival as asked "
     "asks assigned at atomic attach attached attacher attachrequired attachvolume attempt "
     "attempted attempting attempts attributes audit aufs authenticated authorization auto "
@@ -36,9 +38,9 @@ static const char *const message_words[] = {
     "desired detached dev device devices devmapper dial did didn different digest dir directories "
     "directory disabled discovered disk dns do document does doesn domain done down drain driver "
     "drivers drop dropped dual due duration during dynamically each echo effect either elapsed "
-    "election eligible else empty emptydir enabled end ended endpoint endpoints ends enforce "
+    "election eligible else empty emptydir enabled end ended endpoint ends enforce "
     "enforcement enough ensuring entries entry envfrom environment envvars ephemeral epoch equal "
-    "erase erasure errimageneverpull errimagepull error evaluate evaluated events evicted "
+    "erase erasure errimageneverpull errimagepull error evaluate evaluated evicted "
     "eviction exceed exceeded exceeds exec executable execution exempt exist existent existing "
     "exists exit expand expanded expected expired expression external failed failing failjob "
     "fails false families family faster features fell fetch few field fieldpath file files "
@@ -51,12 +53,12 @@ static const char *const message_words[] = {
     "hostpath hostport hostports hosts hostusers how hpa hpas http httpheaders httproute "
     "httproutes https i id ids if ifnotpresent image imagepullbackoff images immediate immutable "
     "implement import in include incoming incompatible incomplete incorrectly increasing index "
-    "indexes ingressclass ingresses init initial initialized inline inodes inspect install "
+    "indexes ingressclass init initial initialized inline inodes inspect install "
     "installed instances insufficient integer interface internal interval intervals into invalid "
     "io ip ipaddress ipc ips iptables ipv is issue it items its itself job join joined json "
     "jsonpatchtype jsonpath just k k8s keep keeps key keyframe keys ki kill killed kind kinds "
     "know known kube kubectl kubelet kubernetes label labels large larger last lately later "
-    "latest layers layout lead leader leading learn lease leases least leave leaves left legacy "
+    "latest layers layout lead leader leading learn lease least leave leaves left legacy "
     "less let lets level lie lifecycle like limit limited limitrange limitranger limits line link "
     "linux list listener listeners listening listens listing lists liveness load loadbalancerip "
     "loaded local localhost localhostprofile located lock locked log logs logship long longer "
@@ -67,17 +69,17 @@ static const char *const message_words[] = {
     "metrics mi mib might min minavailable minimum minreplicas mirror mismatch missed missing "
     "mknod mode modes modified module monitoring more most mount mounted mountoptions "
     "mountpropagation mounts mountvolume move much multi multiple must mutate mutating name named "
-    "names nameserver nameservers namespace namespaces native nearly need needs negative neither "
+    "names nameserver nameservers namespace native nearly need needs negative neither "
     "net netns network never new next nfs nice no nobody node nodeaffinity nodeexpandvolume "
-    "nodenotready nodeport nodeports nodes nodeselector nodeselectorterms noexecute non none nor "
+    "nodenotready nodeport nodeports nodeselector nodeselectorterms noexecute non none nor "
     "not note nothing notready now nowhere nul null num number numbers numeric o obey obeys "
     "object objects occurred oci of off old older omitted on once one ones onfailure only oom "
     "oomkilled open operation opt option options or other others otherwise otlp out outofsync "
     "over overhead overlaps overlay overlayfs overloaded override overwrite own owner pacct "
     "packets page parameter parametersref parse parsed passed past patch path paths pause paused "
     "pdb peer pending per percentage perfmon period permission persistent persistentvolume "
-    "persistentvolumeclaim persistentvolumeclaims person pid pki place plain please plugin "
-    "plugins pod podcidrs podgc pods podsecurity point policies policy pool port ports positive "
+    "persistentvolumeclaim person pid pki place plain please plugin "
+    "plugins pod podcidrs podgc podsecurity point policies policy pool port ports positive "
     "post posted posting poststart poststarthook prebind precise precondition predicate preempted "
     "preempting preemption preemptionpolicy preferdualstack prepare present preserving pressure ",
 
@@ -94,14 +96,14 @@ static const char *const message_words[] = {
     "request requested requests required requiredualstack requires reset resize resized "
     "resolution resolv resolve resource resources resourceversion responded response rest restart "
     "restarted restarting restore restored restrict restricted result resulted results resumed "
-    "retries retry return returned reviews revision right role rolebinding roles room rotated "
+    "retries retry return returned reviews revision right role rolebinding room rotated "
     "route routes rpc rss rule rules run runasnonroot runasuser running runs runtime runtimeclass "
-    "runtimeclasses runtimedefault s same sandbox satisfy saw say says scale scaled scaling "
+    "runtimedefault s same sandbox satisfy saw say says scale scaled scaling "
     "schedule scheduled scheduler scheduling schedulinggates scope score search seccomp "
-    "seccompprofile secondary seconds secret secretname secrets securitycontext see seeing seen "
+    "seccompprofile secondary seconds secret secretname securitycontext see seeing seen "
     "segment selected selector selects self selinuxoptions send sent serve served server serves "
-    "service serviceaccount serviceaccountname serviceaccounts serviceaccounttoken serviceip "
-    "services set setfcap setgid setpcap setuid setup sha256 share shared shift should show shown "
+    "service serviceaccount serviceaccountname serviceaccounttoken serviceip "
+    "set setfcap setgid setpcap setuid setup sha256 share shared shift should show shown "
     "signal signed silent sim simulated since singlestack size skew skipped skopeo small smaller "
     "snapshotter so socket some source speak speaks spec specified specify split spread stack "
     "stalled start started starting startingdeadlineseconds starts startup state statefulset "
@@ -161,5 +163,7 @@ bool vocabulary_has(struct str word)
     for (size_t i = 0; i < word.n; i++) lower[i] = (char)tolower((unsigned char)word.p[i]);
     for (size_t i = 0; i < COUNT_OF(message_words); i++)
         if (word_list_has(message_words[i], (struct str){lower, word.n})) return true;
+    for (unsigned i = 0; i < kind_builtin_count(); i++)
+        if (str_is((struct str){lower, word.n}, kind_at(i)->resource)) return true;
     return false;
 }

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "history/sandbox/capsule/mask_text.h"
 #include "history/sandbox/capsule/mask_value.h"
+#include "history/sandbox/capsule/vocabulary.h"
 
 static struct stand_ins *with_people(void)
 {
@@ -280,6 +281,14 @@ static void known_people_and_addresses_never_stay(void **state)
     }
 }
 
+static void the_names_of_built_in_resources_stay(void **state)
+{
+    (void)state;
+    assert_true(vocabulary_has(STR("Pods")));
+    assert_true(vocabulary_has(STR("resourceclaims")));
+    assert_false(vocabulary_has(STR("widgets")));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -288,6 +297,7 @@ int main(void)
         cmocka_unit_test(documents),
         cmocka_unit_test(a_password_never_stays_however_it_is_written),
         cmocka_unit_test(known_people_and_addresses_never_stay),
+        cmocka_unit_test(the_names_of_built_in_resources_stay),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
