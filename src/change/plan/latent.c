@@ -2,14 +2,8 @@
 #include "change/plan/planner.h"
 
 #include "kube/references/references.h"
+#include "proto/schema/kind_facts.h"
 
-/* Shaping rules change what a pod needs or gets, whereas the others can only refuse it. */
-#define REFUSING_RULES                                                                             \
-    "namespaces resourcequotas validatingwebhookconfigurations mutatingwebhookconfigurations"
-#define SHAPING_RULES                                                                              \
-    "limitranges mutatingadmissionpolicies mutatingadmissionpolicybindings deviceclasses "         \
-    "devicetaintrules resourceslices csidrivers clustertrustbundles"
-#define POLICY_RULES "validatingadmissionpolicies validatingadmissionpolicybindings"
 /* Workloads restart one after another, so that they do not take each other's place, but in at most BATCHES_MAX groups.
  * A workload with more than ROLLED_PODS_MAX pods is not rolled out again. */
 enum { BATCHES_MAX = 50, ROLLED_PODS_MAX = 20, TRIALS_MAX = 500 };
@@ -156,14 +150,21 @@ struct new_rules {
     bool refuse, shape, policies, budgets, pods, nodes, quota;
 };
 
+static bool latent_changes_any(struct planner *p, unsigned traits, istr ns)
+{
+    for (unsigned i = 0; i < kind_builtin_count(); i++)
+        if (kind_has(kind_at(i), traits) && steps_change(p, kind_at(i)->resource, ns)) return true;
+    return false;
+}
+
 static struct new_rules latent_find_rules(struct planner *p, istr ns, bool changes_parameters)
 {
     struct new_rules r = {ns,
-                          steps_change(p, REFUSING_RULES, ns),
-                          steps_change(p, SHAPING_RULES, ns),
-                          changes_parameters || steps_change(p, POLICY_RULES, ns),
+                          latent_changes_any(p, KIND_REFUSES, ns),
+                          latent_changes_any(p, KIND_SHAPES, ns),
+                          changes_parameters || latent_changes_any(p, KIND_POLICY, ns),
                           steps_change(p, "poddisruptionbudgets", ns),
-                          steps_change(p, WORKLOADS, ns),
+                          latent_changes_any(p, KIND_WORKLOAD, ns) || steps_change(p, "pods", ns),
                           .nodes = steps_change(p, "nodes", ns)};
     world_each(a, p->changed->world, kind_quota, ns)
         r.quota |=

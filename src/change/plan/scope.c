@@ -1,24 +1,21 @@
 /* Decides what a plan reads. Large and sensitive kinds are read only where the change concerns them. */
 #include "change/plan/planner.h"
 
-#include "kube/gateway/gateway.h"
+#include "proto/schema/kind_facts.h"
 
-/* The control plane decides by these resources, or their objects refer to others. */
-#define ALWAYS_READ                                                                                \
-    "namespaces nodes pods replicationcontrollers services serviceaccounts resourcequotas "        \
-    "limitranges persistentvolumeclaims persistentvolumes deployments replicasets statefulsets "   \
-    "daemonsets controllerrevisions jobs cronjobs horizontalpodautoscalers poddisruptionbudgets "  \
-    "priorityclasses runtimeclasses storageclasses volumeattributesclasses csinodes csidrivers "   \
-    "csistoragecapacities ingresses ingressclasses networkpolicies servicecidrs apiservices "      \
-    "clustertrustbundles"
-#define ALWAYS_READ_GROUPS "rbac.authorization.k8s.io|admissionregistration.k8s.io|resource.k8s.io"
 enum { FOCUS_LISTS_MAX = 20 }; /* With more namespaces, one list of the whole cluster is faster. */
+
+/* The cluster makes these objects in large numbers, and nothing in a plan depends on them. */
+static bool scope_ignores(const struct api_type *t)
+{
+    return kind_key_has(t->key, KIND_MADE_BY_CLUSTER) &&
+           !kind_key_has(t->key, KIND_NEEDED_BY_PLANS | KIND_PRUNED | KIND_DATA);
+}
 
 #define scope_each_type(t, p)                                                                      \
     for (const struct api_type *t = (p)->source->types;                                            \
          t < (p)->source->types + (p)->source->type_count; t++)                                    \
-        if (t->listed && t->created && t == plan_type((p), t->key) &&                              \
-            !text_names(STR("events leases endpointslices ipaddresses"), str_of(t->resource)))
+        if (t->listed && t->created && t == plan_type((p), t->key) && !scope_ignores(t))
 
 static void scope_want_all(struct planner *p, const struct api_type *t, const char *ns)
 {
@@ -37,10 +34,7 @@ static void scope_want_basics(struct planner *p)
     scope_each_type(t, p) {
         const struct kind *kind = kind_borrow(str_of(t->key));
         if (!kind) continue;
-        if (kind->custom ? gateway_kind_of(kind) != GATEWAY_KINDS ||
-                               strstr(t->key, "podautoscalers.autoscaling")
-                         : text_names(STR(ALWAYS_READ), str_of(t->resource)) ||
-                               text_has(str_of(t->group), ALWAYS_READ_GROUPS))
+        if (kind_has(kind, KIND_NEEDED_BY_PLANS) && !kind_has(kind, KIND_CONFIG))
             scope_want_all(p, t, NULL);
         else if (p->request->release)
             snapshot_want(p, t, NULL, STR(""), "app.kubernetes.io/managed-by=Helm");
@@ -74,7 +68,7 @@ static void scope_want_related(struct planner *p)
                         p, t, s->key.kind == kind_namespace ? istr_get(s->key.name) : s->key.ns);
     }
     world_each_kind(kind, p->snapshot)
-        if (strstr(kind->resource, "admissionpolicies"))
+        if (kind_has(kind, KIND_POLICY))
             world_each(a, p->snapshot, kind, NULL) scope_want_parameters(p, object_root(a->object));
     world_each(a, p->snapshot, kind_pod, NULL) {
         if (a->object->node &&

@@ -5,12 +5,7 @@
 #include "kube/manifest/release_marks.h"
 #include "kube/patch/three_way_patch.h"
 #include "kube/selector/selector.h"
-
-/* `kubectl apply --prune` covers these resources unless it is given a list. */
-#define PRUNED_BY_DEFAULT                                                                          \
-    "configmaps endpoints namespaces persistentvolumeclaims persistentvolumes pods "               \
-    "replicationcontrollers secrets services jobs cronjobs ingresses daemonsets deployments "      \
-    "replicasets statefulsets"
+#include "proto/schema/kind_facts.h"
 
 static void steps_add(struct planner *p, struct plan_step step)
 {
@@ -130,7 +125,7 @@ bool steps_may_prune(struct planner *p, const struct api_type *t)
     if (!p->request->prunes) return false;
     if (!allowed)
         return kind_builtin_by_key(str_of(t->key)) && t->created &&
-               text_names(STR(PRUNED_BY_DEFAULT), str_of(t->resource));
+               kind_key_has(t->key, KIND_PRUNED);
     mem_auto char *group = mem_printf("%s/", *t->group ? t->group : "core"),
                   *kind = mem_printf("/%s", t->kind);
     while (*allowed &&
