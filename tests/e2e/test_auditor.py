@@ -156,9 +156,11 @@ class Auditor(ClusterTest):
         self.cluster.create_namespace("gone")
         self.put("gone/roles/r", {"rules": [
             {**READ_SECRETS, "resourceNames": ["db"]},
-            {"verbs": ["*"], "apiGroups": [""], "resources": ["pods/exec", "namespaces", "namespaces/past"]}]})
+            {"verbs": ["*"], "apiGroups": [""], "resources": ["pods/exec", "namespaces", "namespaces/past"]},
+            {"verbs": ["*"], "apiGroups": [""], "resources": ["replicationcontrollers/scale"]}]})
         then = self.put("gone/rolebindings/b", binding("Role/r", "dan"))
         for question, allowed in (("create pods/exec", True), ("get pods exec", False), ("get pod/exec", False),
+                                  ("update replicationcontrollers/scale", True),
                                   ("delete namespaces", True), ("get namespaces/past", True),
                                   ("list namespaces", False), ("delete namespace/default", False)):
             rows = self.rows("who-can", *question.split(), "-n", "gone")

@@ -3,6 +3,7 @@
 #include "cli/past/clusters.h"
 #include "cli/past/past.h"
 #include "history/replay/event_line.h"
+#include "proto/schema/schema.h"
 #include "terminal/grid.h"
 #include "terminal/local_time.h"
 #include "terminal/pager.h"
@@ -122,19 +123,21 @@ static int who_can_work(void *ctx, struct error *err)
 /* Whoever spells a subresource as a rule does, such as "pods/exec", does not mean a pod with that name. */
 static bool who_can_is_subresource(const struct past_target *t)
 {
-    static const char *const pairs[] = {"pods/exec",         "pods/attach",
-                                        "pods/log",          "pods/portforward",
-                                        "pods/proxy",        "pods/eviction",
-                                        "pods/binding",      "pods/ephemeralcontainers",
-                                        "pods/resize",       "pods/status",
-                                        "nodes/proxy",       "nodes/status",
-                                        "deployments/scale", "statefulsets/scale",
-                                        "replicasets/scale", "serviceaccounts/token",
-                                        "services/proxy",    "secrets/past",
-                                        "namespaces/past",   "certificatesigningrequests/approval"};
+    /* The schema lacks most of these. An object of another kind may well be called "status". */
+    static const char *const pairs[] = {
+        "pods/exec",   "pods/attach",  "pods/portforward", "pods/proxy",   "pods/status",
+        "nodes/proxy", "nodes/status", "services/proxy",   "secrets/past", "namespaces/past"};
     mem_auto char *pair = mem_printf("%s/%s", str_not_null(t->type), str_not_null(t->name));
     for (size_t i = 0; i < COUNT_OF(pairs); i++)
         if (strcmp(pair, pairs[i]) == 0) return true;
+    for (unsigned i = 0; i < kind_builtin_count(); i++) {
+        const struct kind *kind = kind_at(i);
+        for (unsigned k = 0; str_is(str_of(t->type), kind->resource) && k < kind->subresource_count;
+             k++)
+            if (kind->subresources[k].target != TARGET_STATUS &&
+                str_is(str_of(t->name), kind->subresources[k].name))
+                return true;
+    }
     return false;
 }
 
