@@ -280,7 +280,7 @@ class Past(ClusterTest):
         out = self.past("restore", "ns/team", "--as-of", whole, "--as", "rita", code=1)
         self.assertIn("configmaps/plain created\n", out)
         self.assertRegex(out, r"Nothing was restored of types that you may not read: .*\bsecrets,")
-        self.assertNotIn("endpoints", out)
+        self.assertNotRegex(out, "endpoints|csistoragecapacities|podcertificaterequests")
 
     def test_the_cure_for_a_missing_right(self):
         self.write("POST", MAPS, config_map("seen", a="1"))

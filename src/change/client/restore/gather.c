@@ -10,6 +10,7 @@
 #include "proto/log/recording.h"
 #include "proto/scalar/moment.h"
 #include "proto/scalar/timefmt.h"
+#include "proto/schema/kind_facts.h"
 #include "terminal/local_time.h"
 #include "terminal/print.h"
 #include "terminal/who.h"
@@ -262,10 +263,7 @@ static int add_type(struct restore_from *f, const struct api_type *t, const char
  * controllers write are skipped silently, because nothing is lost without them. */
 static int go_on_without(struct buf *missing, const struct api_type *t)
 {
-    static const char *const made[] = {"endpoints", "endpointslices", "controllerrevisions",
-                                       "leases"};
-    for (size_t i = 0; i < COUNT_OF(made); i++)
-        if (strcmp(t->resource, made[i]) == 0) return 0;
+    if (kind_key_has(t->key, KIND_MADE_BY_CLUSTER)) return 0;
     buf_printf(missing, "%s%s", missing->len ? ", " : "", t->key);
     return 0;
 }
