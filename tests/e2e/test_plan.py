@@ -218,6 +218,13 @@ class Plans(unittest.TestCase):
         self.assertEqual(self.harm("--delete", f"clustertrustbundle/{name}"),
                          {"restart config Deployment/trusting": f"{name} "})
 
+    def test_what_the_cluster_makes_is_no_loss(self):
+        self.cluster.kubectl("create", "namespace", "driver")
+        self.addCleanup(self.cluster.kubectl, "delete", "namespace", "driver")
+        capacity = manifest("storage.k8s.io/v1", "CSIStorageCapacity", "pool", storageClassName="fast")
+        self.cluster.kubectl("create", "-f", "-", stdin=json.dumps(edit(capacity, "metadata.namespace", "driver")))
+        self.assertEqual([one["kind"] for one in self.plan("--delete", "namespace/driver")["deleted"]], ["Namespace"])
+
     def test_what_is_applied_already_changes_nothing(self):
         for change in (SHOP, [*CHART, "--release", "cache"]):
             report = self.plan(*change)

@@ -2,6 +2,7 @@
 #include "change/plan/planner.h"
 
 #include "kube/apply/difference.h"
+#include "proto/schema/kind_facts.h"
 
 /* Returns the step that deletes the object itself, its namespace, its CRD or an owner, or NULL. */
 static struct plan_step *losses_origin(struct planner *p, const struct object *o, int depth)
@@ -29,11 +30,7 @@ static bool losses_is_derived(struct world *w, struct object *o)
     if (kind_has_pods(kind))
         return workloads_topmost(w, o) != o || str_is(owner, "Node") ||
                (kind == kind_pod && pod_is_finished(o));
-    return (!kind->custom &&
-            text_names(
-                STR("events endpoints endpointslices controllerrevisions csinodes resourceslices "
-                    "podcertificaterequests"),
-                str_of(kind->resource))) ||
+    return (kind_has(kind, KIND_MADE_BY_CLUSTER) && !kind_has(kind, KIND_DATA)) ||
            str_is(owner, "Pod") || str_is(object_name(o), "kube-root-ca.crt") ||
            (kind == kind_serviceaccount && str_is(object_name(o), "default"));
 }
