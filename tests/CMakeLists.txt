@@ -24,12 +24,17 @@ add_custom_target(unit_tests)
 add_library(run_one OBJECT support/run_one.c support/deadline.c)
 target_link_libraries(run_one PRIVATE PkgConfig::CMOCKA)
 
+# Redirects the calls of each function that a line of the source names as WRAP(NAME, ...).
+function(wrap_calls target scope source)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${source})
+  file(STRINGS ${source} wrapped REGEX "^WRAP")
+  list(TRANSFORM wrapped REPLACE "^WRAP.([a-z0-9_]+),.*" "-Wl,--wrap=\\1")
+  target_link_options(${target} ${scope} ${wrapped})
+endfunction()
+
 add_library(failing_calls OBJECT support/failing_calls.c)
 target_link_libraries(failing_calls PRIVATE PkgConfig::CMOCKA PkgConfig::LMDB)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS support/failing_calls.c)
-file(STRINGS support/failing_calls.c wrapped REGEX "^WRAP")
-list(TRANSFORM wrapped REPLACE "^WRAP.([a-z0-9_]+),.*" "-Wl,--wrap=\\1")
-target_link_options(failing_calls INTERFACE ${wrapped})
+wrap_calls(failing_calls INTERFACE support/failing_calls.c)
 
 function(add_test_program target module)
   add_executable(${target} ${ARGN} $<TARGET_OBJECTS:run_one>)
@@ -88,6 +93,7 @@ foreach(module base proto kube store raft net actors api node history master ter
   add_unit_tests(${module})
 endforeach()
 target_link_libraries(history_tests PRIVATE module_change) # The tests of all history queries include that of undo.
+wrap_calls(history_fork_inputs PRIVATE unit/history/sandbox/test_fork_inputs.c)
 
 # A storage driver, which tests of the agent and end-to-end tests start.
 file(GLOB csi_driver_sources CONFIGURE_DEPENDS support/csi_driver/*.c)
