@@ -8,6 +8,7 @@
 #include "history/query/release_run.h"
 
 #include "base/mem.h"
+#include "proto/object/condition.h"
 #include "proto/schema/kind_facts.h"
 
 #define KUSTOMIZATIONS "kustomizations.kustomize.toolkit.fluxcd.io"
@@ -19,10 +20,8 @@
 /* Returns the condition if it has this value, and otherwise MP_END. */
 static struct mp condition_with(struct mp status, const char *type, const char *value)
 {
-    mp_each(it, mp_get(status, "conditions"))
-        if (mp_is(mp_get(it.value, "type"), type) && mp_is(mp_get(it.value, "status"), value))
-            return it.value;
-    return (struct mp){0};
+    struct mp condition = condition_find(mp_get(status, "conditions"), str_of(type));
+    return mp_is(mp_get(condition, "status"), value) ? condition : (struct mp){0};
 }
 
 static bool has_condition(struct mp status, const char *type, const char *value)

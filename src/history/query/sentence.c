@@ -7,6 +7,9 @@
 #include "kube/manifest/secret_values.h"
 #include "proto/codec/json.h"
 #include "proto/log/recording.h"
+#include "proto/object/condition.h"
+#include "proto/object/containers.h"
+#include "proto/object/owners.h"
 #include "proto/object/unschedulable.h"
 
 /* --- who --- */
@@ -87,9 +90,7 @@ static void put_actor(const struct described_change *c, struct buf *out)
 
 struct mp sentence_owner(const struct object *o)
 {
-    mp_each(it, o ? doc_path(o->body, "metadata.ownerReferences") : (struct mp){0})
-        if (mp_bool(mp_get(it.value, "controller"), false)) return it.value;
-    return (struct mp){0};
+    return body_controller(o ? o->body : NULL);
 }
 
 /* --- what --- */
@@ -166,28 +167,23 @@ static void put_summary(const struct doc *before, const struct doc *after, const
  * if no container is stuck. */
 static bool put_waiting(const struct object *pod, struct buf *out)
 {
-    static const char *const lists[] = {"initContainerStatuses", "containerStatuses"};
-    for (int i = 0; i < 2; i++)
-        mp_each(it, status_path(pod->status, lists[i])) {
-            struct mp waiting = mp_path(it.value, "state.waiting");
-            struct str reason = mp_str(mp_get(waiting, "reason")),
-                       why = mp_str(mp_get(waiting, "message"));
-            if (!reason.n || str_is(reason, "ContainerCreating") ||
-                str_is(reason, "PodInitializing"))
-                continue;
-            struct str name = mp_str(mp_get(it.value, "name"));
-            buf_printf(out, " waits: container %.*s, %.*s%s%.*s", STR_ARGS(name), STR_ARGS(reason),
-                       why.n ? ": " : "", STR_ARGS(why));
-            return true;
-        }
+    pod_each_container_status(it, doc_root(pod->status.form), CONTAINERS_OF_TEMPLATE) {
+        struct mp waiting = mp_path(it.value, "state.waiting");
+        struct str reason = mp_str(mp_get(waiting, "reason")),
+                   why = mp_str(mp_get(waiting, "message"));
+        if (!reason.n || str_is(reason, "ContainerCreating") || str_is(reason, "PodInitializing"))
+            continue;
+        struct str name = mp_str(mp_get(it.value, "name"));
+        buf_printf(out, " waits: container %.*s, %.*s%s%.*s", STR_ARGS(name), STR_ARGS(reason),
+                   why.n ? ": " : "", STR_ARGS(why));
+        return true;
+    }
     return false;
 }
 
 static struct str condition_status(const struct object *o, const char *type)
 {
-    mp_each(it, o ? status_path(o->status, "conditions") : (struct mp){0})
-        if (mp_is(mp_get(it.value, "type"), type)) return mp_str(mp_get(it.value, "status"));
-    return (struct str){0};
+    return o ? mp_str(mp_get(status_condition(o->status, type), "status")) : (struct str){0};
 }
 
 bool sentence_is_lost_node(const struct past_event *e, const struct object *after)

@@ -59,8 +59,7 @@ static int64_t count_endpoints(struct mp object)
 
 static int64_t count_ready(struct mp object)
 {
-    return count_endpoints(object) +
-           condition_is_true(mp_path(object, "status.conditions"), STR("Ready"));
+    return count_endpoints(object) + object_condition_is_true(object, "Ready");
 }
 
 static int64_t count_restarts(struct mp object)

@@ -13,6 +13,7 @@
 #include "proto/log/erased_entry.h"
 #include "proto/log/recording.h"
 #include "proto/object/condition.h"
+#include "proto/object/containers.h"
 #include "proto/object/pod.h"
 #include "proto/object/pod_claims.h"
 #include "proto/record/record.h"
@@ -219,15 +220,13 @@ static void add_holds(const struct device_query *d, struct record_list *items)
 /* Returns what the scheduler or the node says about a pod that has not started. */
 static struct str reason_for_waiting(const struct object *pod)
 {
-    static const char *const lists[] = {"initContainerStatuses", "containerStatuses"};
     struct mp message = mp_get(status_condition(pod->status, "PodScheduled"), "message");
     struct str text = mp_str(status_value(pod->status, message));
     if (!pod->node) return text.n ? text : STR("no scheduler has reported on it");
-    for (size_t i = 0; i < COUNT_OF(lists); i++)
-        mp_each(it, status_path(pod->status, lists[i])) {
-            text = mp_str(status_value(pod->status, mp_path(it.value, "state.waiting.message")));
-            if (text.n) return text;
-        }
+    pod_each_container_status(it, doc_root(pod->status.form), CONTAINERS_OF_TEMPLATE) {
+        text = mp_str(status_value(pod->status, mp_path(it.value, "state.waiting.message")));
+        if (text.n) return text;
+    }
     return STR("its node has not started it; `why` shows the last warning");
 }
 

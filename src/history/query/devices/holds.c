@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "history/query/sentence.h"
 #include "proto/object/condition.h"
+#include "proto/object/containers.h"
 #include "proto/object/object_fields.h"
 #include "proto/object/pod.h"
 #include "proto/object/pod_claims.h"
@@ -35,8 +36,6 @@ struct holds {
     uint64_t round; /* Counts the calls of holds_apply. */
     struct buf key;
 };
-
-static const char *const container_lists[] = {"initContainers", "containers"};
 
 struct holds *holds_new(const struct hold_filter *filter)
 {
@@ -148,30 +147,27 @@ static void hold_describe_pod(struct hold *hold, const struct object *pod, struc
 /* Adds the names of the pod's extended resources as keys. Such a resource always has a limit. */
 static void list_extended_resources(struct mp spec, struct map *names)
 {
-    for (size_t i = 0; i < COUNT_OF(container_lists); i++)
-        mp_each(c, mp_get(spec, container_lists[i]))
-            mp_each(it, mp_path(c.value, "resources.limits"))
-                if (it.key.n && memchr(it.key.p, '/', it.key.n) && !mp_is(it.value, "0"))
-                    map_put(names, it.key.p, it.key.n, names);
+    pod_each_container(c, spec)
+        mp_each(it, mp_path(c.value, "resources.limits"))
+            if (it.key.n && memchr(it.key.p, '/', it.key.n) && !mp_is(it.value, "0"))
+                map_put(names, it.key.p, it.key.n, names);
 }
 
 /* Sees a hold for each device of the resource that the node has reported, and returns their number. */
 static size_t see_reported_devices(struct holds *h, struct holder *holder, struct mp status,
                                    struct hold hold)
 {
-    static const char *const lists[] = {"initContainerStatuses", "containerStatuses"};
     struct map ids = {0};
     hold.count = 1;
-    for (size_t i = 0; i < COUNT_OF(lists); i++)
-        mp_each(c, mp_get(status, lists[i]))
-            mp_each(r, mp_get(c.value, "allocatedResourcesStatus")) {
-                if (!str_eq(mp_str(mp_get(r.value, "name")), hold.resource)) continue;
-                mp_each(d, mp_get(r.value, "resources")) {
-                    hold.device = mp_str(mp_get(d.value, "resourceID"));
-                    if (hold.device.n && !map_put(&ids, hold.device.p, hold.device.n, h))
-                        hold_see(h, holder, &hold);
-                }
+    pod_each_container_status(c, status, CONTAINERS_OF_TEMPLATE)
+        mp_each(r, mp_get(c.value, "allocatedResourcesStatus")) {
+            if (!str_eq(mp_str(mp_get(r.value, "name")), hold.resource)) continue;
+            mp_each(d, mp_get(r.value, "resources")) {
+                hold.device = mp_str(mp_get(d.value, "resourceID"));
+                if (hold.device.n && !map_put(&ids, hold.device.p, hold.device.n, h))
+                    hold_see(h, holder, &hold);
             }
+        }
     size_t count = ids.count;
     map_free(&ids);
     return count;

@@ -6,6 +6,7 @@
 #include "net/tls/tls.h"
 #include "proto/codec/base64.h"
 #include "proto/log/recording.h"
+#include "proto/object/condition.h"
 
 #define ACCOUNT_PREFIX "system:serviceaccount:"
 
@@ -342,9 +343,7 @@ static void take_certificate(struct trail_steps *t, const struct noted_object *r
 
 static bool says_approved(const struct doc *status)
 {
-    mp_each(it, doc_path(status, "conditions"))
-        if (mp_is(mp_get(it.value, "type"), "Approved")) return true;
-    return false;
+    return doc_condition(status, "Approved").type != MP_END;
 }
 
 static void take_request(struct trail_steps *t, const struct past_event *e, struct mp caller)
