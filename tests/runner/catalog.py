@@ -81,7 +81,7 @@ def style_jobs() -> Iterator[Job]:
     yield Job("style/shell", ("scripts/lint-shell",), needs=packages, quick=True)
     yield Job("style/catalog", (sys.executable, "tests/runner/uncataloged.py"), quick=True)
     yield Job("style/source", (sys.executable, "tests/tidy.py"), quick=True)
-    for check in "words", "results", "manual", "keys", "fields":
+    for check in "words", "results", "manual", "keys", "fields", "kinds":
         yield Job(f"style/{check}", (sys.executable, f"tests/style/{check}.py"), quick=True)
     yield Job("style/layers", (sys.executable, "tests/layers.py", "build"), needs=("release:logship",), quick=True)
     yield Job("style/ui", ("npm", "--prefix", "ui", "run", "--silent", "check"), needs=ui, quick=True)

@@ -4,6 +4,7 @@ import unittest
 import changelog
 import fields
 import keys
+import kinds
 import manual
 import results
 import words
@@ -79,6 +80,12 @@ class Fields(unittest.TestCase):
                  "Inner": {"d": "string"}}
         readers = {"spec": {"node"}, "a": {"node"}, "b": {"api"}}
         self.assertEqual(fields.unread(types, ["Kind"], readers, set()), {("Spec", "b"), ("Spec", "c")})
+
+
+class Kinds(unittest.TestCase):
+    def test_only_whole_words_in_strings_name_a_resource(self):
+        source = '#include "a/nodes.h"\nget("jobs.batch pods"); /* "nodes" */ nodes("subnodes");\n'
+        self.assertEqual(kinds.resources_in(source, {"jobs", "nodes", "pods"}), {"jobs", "pods"})
 
 
 class Changelog(unittest.TestCase):
