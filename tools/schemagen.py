@@ -36,7 +36,7 @@ NAME_CHECKS = {
     "cidr", "kind", "api_version", "dns_prefix", "file_path", "device_pool", "device_attribute",
     "extended_resource", "interface_address", "search_domain", "declared_feature",
 }
-# The values of the columns that kind_facts.h explains, with the members of enum kind_trait that they stand for.
+# The values of the columns that kind_info.h explains, with the members of enum kind_trait that they stand for.
 MAKERS = {"users": [], "cluster": ["MADE_BY_CLUSTER"]}
 NEEDS = {"none": [], "plans": ["NEEDED_BY_PLANS"], "forks": ["NEEDED_BY_PLANS", "NEEDED_BY_FORKS"]}
 POD_TEMPLATE = "core.v1.PodTemplateSpec"
@@ -141,7 +141,7 @@ class Schema:
         self.levels = self.read_lines(directory, "levels.tsv", self.check_level)
         self.read_descriptions(directory)
         self.read_kinds(directory)
-        self.read_facts(directory)
+        self.read_info(directory)
         self.check_versions()
         self.check_numbers()
         self.roles = list(read_table(directory, "default_roles.tsv"))
@@ -471,29 +471,29 @@ class Schema:
             if "status" in kind["keeps"] and "status" not in [r["name"] for r in kind["subresources"]]:
                 kind.fail("keeps status but has no status subresource")
 
-    def read_facts(self, directory):
+    def read_info(self, directory):
         """Checks the columns that kinds.tsv shares with well_known_kinds.tsv, and finds the row for each key."""
         implied = {trait.lower() for traits in (*MAKERS.values(), *NEEDS.values()) for trait in traits}
-        traits = [t for t in read_enum(directory, "kind_facts.h", "kind_trait", "KIND_") if t not in implied]
+        traits = [t for t in read_enum(directory, "kind_info.h", "kind_trait", "KIND_") if t not in implied]
         choices = {"made_by": MAKERS, "needed_by": NEEDS,
-                   "order": read_enum(directory, "kind_facts.h", "kind_order", "ORDER_")}
-        self.facts = {}
+                   "order": read_enum(directory, "kind_info.h", "kind_order", "ORDER_")}
+        self.info = {}
         for row in self.kinds.values():
             row["pod_template"] = self.pod_template(row["list"][0][2])
             # Only objects that can be watched are stored.
-            self.check_facts(row, choices if row["bits"] & 1 << VERBS.index("watch") else {}, traits)
+            self.check_info(row, choices if row["bits"] & 1 << VERBS.index("watch") else {}, traits)
             if ("workload" in row["traits"]) != row["pod_template"].startswith("spec."):
                 row.fail("a kind has the trait workload if and only if its spec has a pod template")
-            self.facts.update({kind_key(row["resource"], group): row for group, _, _ in row["list"]})
+            self.info.update({kind_key(row["resource"], group): row for group, _, _ in row["list"]})
         for row in read_table(directory, "well_known_kinds.tsv"):
             key = kind_key(row["resource"], row["group"])
-            if key in self.facts:
+            if key in self.info:
                 row.fail(f"duplicate kind {key}")
-            self.check_facts(row, choices, traits)
-            self.facts[key] = row
+            self.check_info(row, choices, traits)
+            self.info[key] = row
 
     @staticmethod
-    def check_facts(row, choices, traits):
+    def check_info(row, choices, traits):
         for column in ("made_by", "needed_by", "order"):
             if row[column] not in choices.get(column, [""]):
                 row.fail(f"{column} must be one of {', '.join(choices[column])}, not {row[column]!r}" if choices else
@@ -709,17 +709,17 @@ class Writer:
             highest.update(dict.fromkeys(self.schema.types_above(types), level))
         self.array("const uint8_t schema_type_levels", list(highest.values()))
 
-    def facts(self):
-        self.fact_keys, entries = sorted(self.schema.facts, key=str.encode), []
-        for key in self.fact_keys:
-            row = self.schema.facts[key]
+    def info(self):
+        self.info_keys, entries = sorted(self.schema.info, key=str.encode), []
+        for key in self.info_keys:
+            row = self.schema.info[key]
             traits = MAKERS.get(row["made_by"], []) + NEEDS.get(row["needed_by"], []) + row["traits"]
             entries.append(f"{{.key = {c_text(key)}, .group = {c_text(key.partition('.')[2])}, "
                            f".kind = {c_text(row['kind'])}, .pod_template = {self.text(row['pod_template'])}, "
                            f".traits = {' | '.join('KIND_' + t.upper() for t in traits) or 0}, "
                            f".order = ORDER_{(row['order'] or 'other').upper()}}}")
-        self.array("const struct kind_facts schema_facts", entries)
-        self.put(f"const unsigned schema_fact_count = {len(entries)};")
+        self.array("const struct kind_info schema_info", entries)
+        self.put(f"const unsigned schema_info_count = {len(entries)};")
 
     def kinds(self):
         kinds, entries = self.schema.kinds, []
@@ -760,7 +760,7 @@ class Writer:
                 f".put_versioned = {c_bool('versioned' in kind['put'])}, "
                 f".delete_returns_object = {c_bool(kind['delete'])}, "
                 f".name_check = name_check_{kind['name']}, .verbs = {kind['bits']}, "
-                f".facts = &schema_facts[{self.fact_keys.index(kind['key'])}], "
+                f".info = &schema_info[{self.info_keys.index(kind['key'])}], "
                 f"{table('subresource', 'subresources')}, {table('version', 'list')}, {table('column', 'columns')}}}")
 
     def roles(self):
@@ -848,13 +848,13 @@ class Writer:
     def write(self):
         self.put("/* Made by tools/schemagen.py from src/proto/schema; do not edit. */")
         self.put('#include "proto/scalar/names.h"')
-        for header in ("kind_facts", "role_additions", "schema_levels", "schema_tables", "selectable_fields",
+        for header in ("kind_info", "role_additions", "schema_levels", "schema_tables", "selectable_fields",
                        "warned_keys"):
             self.put(f'#include "proto/schema/{header}.h"')
         self.functions()
         self.types()
         self.levels()
-        self.facts()
+        self.info()
         self.kinds()
         self.lookups()
         self.roles()

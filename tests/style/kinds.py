@@ -20,7 +20,7 @@ def main() -> int:
     counts = {path: len(resources_in((TOP / path).read_text(), resources)) for path in tracked("src/*.[ch]")}
     lines = [f"{path}: names {count} resources" for path, count in counts.items() if count >= MANY]
     print(*lines, f"{len(lines)} files name {MANY} or more resources, and at most {FILES_MAX} may. "
-          "src/proto/schema/README.md says where facts about kinds belong.", sep="\n")
+          "src/proto/schema/README.md says where traits of kinds belong.", sep="\n")
     return 1 if len(lines) > FILES_MAX else 0
 
 

@@ -2,7 +2,7 @@
 #include "change/plan/planner.h"
 
 #include "kube/references/references.h"
-#include "proto/schema/kind_facts.h"
+#include "proto/schema/kind_info.h"
 
 /* Workloads restart one after another, so that they do not take each other's place, but in at most BATCHES_MAX groups.
  * A workload with more than ROLLED_PODS_MAX pods is not rolled out again. */

@@ -2,7 +2,7 @@
 #include "change/plan/planner.h"
 
 #include "kube/apply/difference.h"
-#include "proto/schema/kind_facts.h"
+#include "proto/schema/kind_info.h"
 
 /* Returns the step that deletes the object itself, its namespace, its CRD or an owner, or NULL. */
 static struct plan_step *losses_origin(struct planner *p, const struct object *o, int depth)

@@ -1,7 +1,7 @@
 /* Decides what a plan reads. Large and sensitive kinds are read only where the change concerns them. */
 #include "change/plan/planner.h"
 
-#include "proto/schema/kind_facts.h"
+#include "proto/schema/kind_info.h"
 
 enum { FOCUS_LISTS_MAX = 20 }; /* With more namespaces, one list of the whole cluster is faster. */
 

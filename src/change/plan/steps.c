@@ -5,7 +5,7 @@
 #include "kube/manifest/release_marks.h"
 #include "kube/patch/three_way_patch.h"
 #include "kube/selector/selector.h"
-#include "proto/schema/kind_facts.h"
+#include "proto/schema/kind_info.h"
 
 static void steps_add(struct planner *p, struct plan_step step)
 {

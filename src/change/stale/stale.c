@@ -5,8 +5,8 @@
 #include "proto/object/containers.h"
 #include "proto/object/owners.h"
 #include "proto/scalar/timefmt.h"
-#include "proto/schema/kind_facts.h"
 #include "proto/schema/kind_holds.h"
+#include "proto/schema/kind_info.h"
 
 #include <ctype.h>
 

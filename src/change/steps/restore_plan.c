@@ -7,11 +7,11 @@
 #include "kube/recreate/recreate.h"
 #include "proto/log/erasure.h"
 #include "proto/record/record.h"
-#include "proto/schema/kind_facts.h"
+#include "proto/schema/kind_info.h"
 
 size_t restore_rank(const struct api_type *t)
 {
-    return kind_facts_by_key(str_of(t->key))->order;
+    return kind_info_by_key(str_of(t->key))->order;
 }
 
 static struct mp keep(struct restore_plan *p, struct mp v)

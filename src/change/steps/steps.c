@@ -11,7 +11,7 @@
 #include "kube/recreate/recreate.h"
 #include "proto/object/pod_claims.h"
 #include "proto/record/record.h"
-#include "proto/schema/kind_facts.h"
+#include "proto/schema/kind_info.h"
 
 #include <stdlib.h>
 

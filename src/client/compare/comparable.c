@@ -4,7 +4,7 @@
 #include "actors/system/guarded_objects.h"
 #include "base/mem.h"
 #include "client/catalog.h"
-#include "proto/schema/kind_facts.h"
+#include "proto/schema/kind_info.h"
 
 #include <fnmatch.h>
 #include <stdio.h>

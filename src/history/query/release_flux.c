@@ -9,7 +9,7 @@
 
 #include "base/mem.h"
 #include "proto/object/condition.h"
-#include "proto/schema/kind_facts.h"
+#include "proto/schema/kind_info.h"
 
 #define KUSTOMIZATIONS "kustomizations.kustomize.toolkit.fluxcd.io"
 #define HELM_RELEASES  "helmreleases.helm.toolkit.fluxcd.io"
@@ -75,7 +75,7 @@ static void add_referenced_source(struct release_finder *f, struct release_run *
                                   struct str ns, struct str chart, struct str revision)
 {
     const char *key =
-        kind_facts_by_name(STR("source.toolkit.fluxcd.io"), mp_str(mp_get(ref, "kind")))->key;
+        kind_info_by_name(STR("source.toolkit.fluxcd.io"), mp_str(mp_get(ref, "kind")))->key;
     const struct kind *kind = key ? kind_by_key(str_of(key)) : NULL;
     struct release_owner source = {mp_str(mp_get(ref, "namespace")), mp_str(mp_get(ref, "name"))};
     struct past_events holder = {0};

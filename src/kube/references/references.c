@@ -1,7 +1,7 @@
 #include "kube/references/references.h"
 
 #include "base/mem.h"
-#include "proto/schema/kind_facts.h"
+#include "proto/schema/kind_info.h"
 
 #define RBAC      ".rbac.authorization.k8s.io"
 #define ADMISSION ".admissionregistration.k8s.io"
@@ -149,7 +149,7 @@ static struct referring_type referring_type_of(const char *resource)
 static const char *pod_path_of(const char *resource)
 {
     if (!strcmp(resource, kind_pod->key)) return "";
-    const char *path = kind_facts_by_key(str_of(resource))->pod_template;
+    const char *path = kind_info_by_key(str_of(resource))->pod_template;
     return path && str_starts(str_of(path), "spec.") ? path : NULL;
 }
 

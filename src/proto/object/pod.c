@@ -7,7 +7,7 @@
 #include "proto/object/pod_resources.h"
 #include "proto/object/pod_traits.h"
 #include "proto/scalar/quantity.h"
-#include "proto/schema/kind_facts.h"
+#include "proto/schema/kind_info.h"
 
 #include <stdio.h>
 
@@ -148,6 +148,6 @@ const char *pod_qos_class(struct mp spec)
 
 struct mp pod_template_in(const struct kind *kind, struct mp doc)
 {
-    const char *path = kind->custom ? NULL : kind_facts(kind)->pod_template;
+    const char *path = kind->custom ? NULL : kind_info(kind)->pod_template;
     return path ? mp_path(doc, path) : (struct mp){0};
 }

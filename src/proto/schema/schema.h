@@ -9,7 +9,7 @@
 
 #include <stdint.h>
 
-struct kind_facts;
+struct kind_info;
 struct type;
 /* The types for defaults, rules and conversions are defined in schema_tables.h. */
 struct type_default;
@@ -171,7 +171,7 @@ struct kind {
     uint8_t version_count;
     const struct column *columns;
     uint8_t column_count;
-    const struct kind_facts *facts; /* This is set only in a built-in kind (see kind_facts.h). */
+    const struct kind_info *info; /* This is set only in a built-in kind (see kind_info.h). */
 };
 
 /* Kinds are numbered: the built-in kinds come first, followed by the identities of custom resources. An identity is a

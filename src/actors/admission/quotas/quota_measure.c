@@ -5,7 +5,7 @@
 #include "proto/object/pod_claims.h"
 #include "proto/object/pod_resources.h"
 #include "proto/scalar/quantity.h"
-#include "proto/schema/kind_facts.h"
+#include "proto/schema/kind_info.h"
 
 enum { ONE = 1000 }; /* One unit, expressed in thousandths. */
 
@@ -50,7 +50,7 @@ struct measure measure_parse(struct str name)
 {
     for (unsigned i = 0; i < COUNT_OF(known); i++)
         if (str_is(name, known[i].name)) return (struct measure){.of = known[i].of, .what = name};
-    if (kind_facts_by_key(name)->traits & KIND_COUNTED || cut_prefix(&name, "count/"))
+    if (kind_info_by_key(name)->traits & KIND_COUNTED || cut_prefix(&name, "count/"))
         return (struct measure){.of = MEASURE_COUNT, .what = name};
     if (str_is(name, "requests.storage"))
         return (struct measure){.of = MEASURE_STORAGE, .what = STR("")};

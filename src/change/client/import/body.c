@@ -114,7 +114,7 @@ void import_create_body(struct import_plan *p, const struct import_item *i, stru
     recreate_new_body(&i->type->api, i->source, target_uid, p, out);
     keep_local_annotations(out, (struct mp){0});
     /* Nothing in the target would remove the finalizers that protect the machines and disks of the source. */
-    if (i->type->facts->traits & KIND_EXTERNAL) manifest_remove(out, "metadata.finalizers");
+    if (i->type->info->traits & KIND_EXTERNAL) manifest_remove(out, "metadata.finalizers");
     if (import_is(i, kind_job) && manifest_job_is_finished(i->source))
         body_put(out, "spec.suspend", FIELD_BOOL(NULL, true));
     if (import_is(i, kind_pvc)) adapt_claim(p, i, out);

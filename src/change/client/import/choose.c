@@ -216,8 +216,8 @@ static void postpone_workloads(struct import_plan *p)
     for (size_t k = 0; k < p->count; k++) {
         struct import_item *i = p->items[k];
         if (i->action != IMPORT_CREATE) continue;
-        if (!(i->type->facts->traits & (KIND_WORKLOAD | KIND_REVISION)) &&
-            !import_is(i, kind_pod) && !import_calls_service(i))
+        if (!(i->type->info->traits & (KIND_WORKLOAD | KIND_REVISION)) && !import_is(i, kind_pod) &&
+            !import_calls_service(i))
             continue;
         i->action = IMPORT_POSTPONE;
         i->reason = "--without-workloads";

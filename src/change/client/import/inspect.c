@@ -49,7 +49,7 @@ static void find_changes(const struct import_item *i, struct mp live, struct mp 
 /* Logship has the CRDs of the Gateway API built in, and built-in objects have no field managers. */
 static bool is_targets_own(const struct import_plan *p, const struct import_item *i, struct mp live)
 {
-    return i->type->facts->traits & KIND_INFRASTRUCTURE ||
+    return i->type->info->traits & KIND_INFRASTRUCTURE ||
            (import_is(i, kind_crd) && !import_is_released(p, i->source) && !i->is_included &&
             mp_is(mp_path(live, "spec.group"), "gateway.networking.k8s.io") &&
             !mp_path(live, "metadata.managedFields").count);

@@ -186,7 +186,7 @@ static const char *omit_at_depth(struct import_plan *p, const struct import_item
     if (controller.type == MP_END || i->is_included) return NULL;
     const struct import_item *owner = import_find_owner(p, controller);
     bool is_orphan = owner ? depth < OWNER_DEPTH_MAX && omit_at_depth(p, owner, depth + 1)
-                           : i->type->facts->traits & KIND_REVISION;
+                           : i->type->info->traits & KIND_REVISION;
     return is_orphan ? "their owners are left out" : NULL;
 }
 

@@ -72,10 +72,10 @@ struct import_type *import_add_type(struct import_plan *p, const struct api_type
 {
     struct import_type *t = map_get(&p->types, api->key, strlen(api->key));
     if (!t) t = arena_new_of(p->memory, struct import_type);
-    const struct kind_facts *facts = kind_facts_by_key(str_of(api->key));
+    const struct kind_info *info = kind_info_by_key(str_of(api->key));
     *t = (struct import_type){.api = *api,
-                              .facts = facts,
-                              .rank = import_rank(facts->order),
+                              .info = info,
+                              .rank = import_rank(info->order),
                               .is_custom =
                                   !kind_by_gvk(str_of(api->api_version), str_of(api->kind), NULL)};
     map_put(&p->types, api->key, strlen(api->key), t);
@@ -137,9 +137,9 @@ struct import_item *import_find_owner(const struct import_plan *p, struct mp own
 
 struct import_item *import_history_owner(const struct import_plan *p, const struct import_item *i)
 {
-    if (!(i->type->facts->traits & KIND_REVISION)) return NULL;
+    if (!(i->type->info->traits & KIND_REVISION)) return NULL;
     struct import_item *owner = import_find_owner(p, object_controller(i->source));
-    return owner && owner->type->facts->traits & KIND_WORKLOAD ? owner : NULL;
+    return owner && owner->type->info->traits & KIND_WORKLOAD ? owner : NULL;
 }
 
 struct import_item *import_bound_to(const struct import_plan *p, const struct import_item *i)
@@ -157,7 +157,7 @@ bool import_is(const struct import_item *i, const struct kind *kind)
 
 bool import_calls_service(const struct import_item *i)
 {
-    return i->type->facts->order == ORDER_WEBHOOKS;
+    return i->type->info->order == ORDER_WEBHOOKS;
 }
 
 bool import_is_wanted(const struct import_item *i)

@@ -7,7 +7,7 @@
 
 #include "base/map.h"
 #include "client/catalog.h"
-#include "proto/schema/kind_facts.h"
+#include "proto/schema/kind_info.h"
 
 /* The field manager of the import's own writes. The last write to an object replaces it with the source's managers, so
  * an object that still has this manager was left unfinished by an earlier import. */
@@ -15,7 +15,7 @@
 
 struct import_type {
     struct api_type api;
-    const struct kind_facts *facts;
+    const struct kind_info *info;
     unsigned rank;  /* Objects are written in ascending order of this number. */
     bool is_served; /* The target serves this version of the type. */
     bool is_custom; /* The type is not built into Kubernetes. */

@@ -102,7 +102,7 @@ static void choose_versions(struct import_plan *p, const struct catalog *source,
 /* Objects of these types are not even read. The Ingresses of "extensions" are also served in a newer group. */
 static bool is_never_imported(const struct import_type *t)
 {
-    return t->facts->traits & KIND_LOCAL || !strcmp(t->api.key, "ingresses.extensions");
+    return t->info->traits & KIND_LOCAL || !strcmp(t->api.key, "ingresses.extensions");
 }
 
 static int resolve_patterns(struct import_plan *p, const struct catalog *source, struct error *err)

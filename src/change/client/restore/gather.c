@@ -10,7 +10,7 @@
 #include "proto/log/recording.h"
 #include "proto/scalar/moment.h"
 #include "proto/scalar/timefmt.h"
-#include "proto/schema/kind_facts.h"
+#include "proto/schema/kind_info.h"
 #include "terminal/local_time.h"
 #include "terminal/print.h"
 #include "terminal/who.h"

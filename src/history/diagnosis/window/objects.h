@@ -6,7 +6,7 @@
 #include "history/diagnosis/window/words.h"
 #include "kube/apply/difference.h"
 #include "proto/object/containers.h"
-#include "proto/schema/kind_facts.h"
+#include "proto/schema/kind_info.h"
 
 #define ACCOUNT_PREFIX "system:serviceaccount:"
 

@@ -12,8 +12,8 @@
 #include "proto/node/simulated_node.h"
 #include "proto/object/edit.h"
 #include "proto/object/object_fields.h"
-#include "proto/schema/kind_facts.h"
 #include "proto/schema/kind_holds.h"
+#include "proto/schema/kind_info.h"
 
 #include <sodium.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 #include "kube/admission/webhook/exemptions.h"
 
 #include "base/mem.h"
-#include "proto/schema/kind_facts.h"
+#include "proto/schema/kind_info.h"
 
 enum exempt_from { FROM_WEBHOOKS = 1, FROM_POLICIES = 2, FROM_BOTH = 3 };
 enum { WRITES = RULE_CREATE | RULE_UPDATE | RULE_DELETE };

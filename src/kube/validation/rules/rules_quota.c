@@ -3,7 +3,7 @@
 
 #include "base/mem.h"
 #include "proto/scalar/quantity.h"
-#include "proto/schema/kind_facts.h"
+#include "proto/schema/kind_info.h"
 
 static const char *const quota_compute[] = {
     "cpu", "memory", "limits.cpu", "limits.memory", "requests.cpu", "requests.memory", NULL};
@@ -20,7 +20,7 @@ static const char *const quota_scopes[] = {"Terminating",
 
 static bool quota_is_count(struct str name)
 {
-    return kind_facts_by_key(name)->traits & KIND_COUNTED || str_is(name, "services.nodeports") ||
+    return kind_info_by_key(name)->traits & KIND_COUNTED || str_is(name, "services.nodeports") ||
            str_is(name, "services.loadbalancers");
 }
 

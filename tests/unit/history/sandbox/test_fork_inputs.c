@@ -5,7 +5,7 @@
 #include "base/mem.h"
 #include "kube/defaults/defaults.h"
 #include "proto/codec/yaml.h"
-#include "proto/schema/kind_facts.h"
+#include "proto/schema/kind_info.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -101,7 +101,7 @@ static void note(const struct kind *kind)
     /* A fork gets the CRDs of the custom resources that it holds, and needs no others. */
     if (kind == kind_crd) return;
     /* No fork calls a webhook, but a plan names those that it skips. */
-    bool is_webhook = kind_facts(kind)->order == ORDER_WEBHOOKS;
+    bool is_webhook = kind_info(kind)->order == ORDER_WEBHOOKS;
     needs[kind->index] |= is_webhook ? KIND_NEEDED_BY_PLANS : need_now;
 }
 
@@ -204,8 +204,7 @@ static void forks_hold_every_kind_that_they_read(void **state)
     (void)state;
     buf_auto struct buf missing = BUF_INIT;
     for (unsigned i = 0; i < kind_builtin_count(); i++)
-        if (needs[i] & ~kind_facts(kind_at(i))->traits)
-            buf_printf(&missing, " %s", kind_at(i)->key);
+        if (needs[i] & ~kind_info(kind_at(i))->traits) buf_printf(&missing, " %s", kind_at(i)->key);
     if (missing.len)
         fail_msg("a fork reads these kinds, so correct their needed_by in kinds.tsv:%s",
                  missing.data);

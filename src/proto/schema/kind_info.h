@@ -1,6 +1,6 @@
 /* What tools such as restore, import, plan and forks need to know about a kind.
  *
- * The facts are columns of kinds.tsv and, for custom resources, of well_known_kinds.tsv. The tables spell the members
+ * These are columns of kinds.tsv and, for custom resources, of well_known_kinds.tsv. The tables spell the members
  * of these enums in lower case and without their prefix, and tools/schemagen.py takes the valid names from here. */
 #pragma once
 
@@ -64,7 +64,7 @@ enum kind_order {
     ORDER_WEBHOOKS, /* These objects direct the API server to a Service, which must be ready. */
 };
 
-struct kind_facts {
+struct kind_info {
     const char *key, *group,
         *kind;                /* These are NULL for a custom resource that is not well known. */
     const char *pod_template; /* The path of the pod template, or NULL if there is none. */
@@ -73,22 +73,22 @@ struct kind_facts {
 };
 
 /* No lookup returns NULL. A kind that is in neither table has no traits, and the order ORDER_OTHER. */
-const struct kind_facts *kind_facts(const struct kind *kind);
+const struct kind_info *kind_info(const struct kind *kind);
 /* The key may also have another group that serves the kind, as in "events.events.k8s.io". */
-const struct kind_facts *kind_facts_by_key(struct str key);
-/* Finds the facts for names such as ("apps", "ReplicaSet"). */
-const struct kind_facts *kind_facts_by_name(struct str group, struct str kind);
+const struct kind_info *kind_info_by_key(struct str key);
+/* Finds the row for names such as ("apps", "ReplicaSet"). */
+const struct kind_info *kind_info_by_name(struct str group, struct str kind);
 
 /* These functions return whether the kind has any of the traits. */
 static inline bool kind_has(const struct kind *kind, unsigned traits)
 {
-    return kind_facts(kind)->traits & traits;
+    return kind_info(kind)->traits & traits;
 }
 static inline bool kind_key_has(const char *key, unsigned traits)
 {
-    return kind_facts_by_key(str_of(key))->traits & traits;
+    return kind_info_by_key(str_of(key))->traits & traits;
 }
 
 /* tools/schemagen.py generates this table, which is sorted by key. */
-extern const struct kind_facts schema_facts[];
-extern const unsigned schema_fact_count;
+extern const struct kind_info schema_info[];
+extern const unsigned schema_info_count;
