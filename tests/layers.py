@@ -40,6 +40,7 @@ FOLDERS = {
         "scalar",
         "record",
         "schema",
+        "settings",
         "object",
         "log",
         "node",

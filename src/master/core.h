@@ -141,6 +141,7 @@ struct core_options {
     struct backup_copies *backups; /* The scheduled backups as a source for repairs, or NULL. */
     /* How the master deals with other sites (sites/sites.h). If it is NULL, the cluster must have only one. */
     const struct site_options *sites;
+    const struct live_settings *settings; /* If this is NULL, the settings have their defaults. */
     /* In this and the remaining fields, 0 selects the default unless their comment says otherwise. */
     unsigned heartbeat_ms, election_ms;
     uint64_t keyframe_entries, keyframe_bytes;

@@ -30,9 +30,6 @@ struct master_options {
     /* Behind NAT, the IP address at which other machines reach this master. Otherwise it is NULL. */
     const char *advertised_address;
     unsigned edges; /* The number of edge threads. With 0, it follows the usable cores. */
-    unsigned history_query_ms; /* The search time of a history query, or 0 for the default. */
-    unsigned
-        max_lag_ms; /* The lag above which a standby master is not ready, or 0 for the default. */
     const char *ca_file, *cert_file, *key_file;
     /* Unless they are NULL, these replace the files above for the API. */
     const char *client_ca_file, *api_cert_file, *api_key_file;
@@ -56,7 +53,6 @@ struct master_options {
     void (*started)(void *ctx, struct gate *gate, struct store *store,
                     const struct seal_keys *keys);
     void *started_ctx;
-    atomic_uint node_mtu; /* The MTU that joining nodes give their pods, or 0 if none is set. */
     atomic_bool has_network_plugin; /* The setting pod-network is external. */
 };
 

@@ -9,20 +9,20 @@
 #include "actors/controllers/node_lifecycle/node_lifecycle.h"
 #include "base/mem.h"
 #include "base/metric_text.h"
+#include "proto/settings/setting.h"
 
 #include <inttypes.h>
 
 const struct controller_times controller_times_default = {
-    .node_grace_ms = 40000,
-    .gone_node_ms = 40000,
+    .node_grace_ms = SETTING_DEFAULT_NODE_GRACE_MS,
+    .gone_node_ms = SETTING_DEFAULT_NODE_GRACE_MS,
     .eviction_burst = 100,
     .evictions_per_s = 100,
     .status_every_ms = 100,
     .endpoints_every_ms = 500,
     .event_ttl_ms = 3600 * 1000,
-    .autoscaler_sync_ms = 15 * 1000,
+    .autoscaler_sync_ms = SETTING_DEFAULT_AUTOSCALER_SYNC_MS,
     .namespace_terminating_ms = 5000,
-    .terminated_pods_max = 12500,
 };
 
 struct controller_times controller_times_complete(struct controller_times given)
@@ -262,11 +262,6 @@ void controllers_free(struct controllers *c)
     orphaned_endpoints_unref(c->orphans);
     mem_free(c->selection);
     mem_free(c);
-}
-
-void controllers_set_terminated_pods_max(struct controllers *c, uint32_t count)
-{
-    c->times.terminated_pods_max = count;
 }
 
 void controllers_node_heartbeat(struct controllers *c, istr node, uint64_t now_ms)

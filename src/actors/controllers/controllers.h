@@ -108,8 +108,6 @@ size_t controllers_awaited_nodes(const struct controllers *c, struct buf *names)
 /* Sets the unreachable masters, which are then removed from the endpoints of the `kubernetes` Service. Bit k of `gone`
  * stands for the master at system_options.api_addresses[k]. */
 void controllers_set_masters_gone(struct controllers *c, uint32_t gone);
-/* Changes controller_times.terminated_pods_max, also for a running controller. */
-void controllers_set_terminated_pods_max(struct controllers *c, uint32_t count);
 /* Reconciles the objects that depend on the token issuer's keys and certificates or on system_options.api_addresses.
  * Call it when one of those has changed. */
 void controllers_resync(struct controllers *c);

@@ -10,6 +10,7 @@
 #include "base/hash.h"
 #include "base/work.h"
 #include "proto/object/pod.h"
+#include "proto/settings/setting.h"
 
 enum { PASS_EVERY_MS = 20000 };
 /* Most finalizers are removed at once, and an immediate status update would conflict with that write. */
@@ -23,7 +24,6 @@ struct finished_pod {
 
 struct pod_gc {
     struct reconciler reconciler;
-    const struct controller_times *times;
     uint32_t threshold;
     struct tree pods; /* The finished pods, in the order of their deletion. */
     /* The next pod of the current pass, or NULL between passes, and the number of pods before it. */
@@ -165,9 +165,11 @@ static void pod_gc_clear(struct reconciler *r)
     while (c->pods.count) finished_remove(c, tree_first(&c->pods));
 }
 
-static uint32_t threshold_of(const struct controller_times *times)
+static uint32_t threshold_of(const struct reconciler *r)
 {
-    return times->terminated_pods_max ? times->terminated_pods_max : UINT32_MAX;
+    uint64_t threshold = setting_number(system_get_options(r->system)->settings,
+                                        SETTING_TERMINATED_POD_GC_THRESHOLD);
+    return threshold ? (uint32_t)threshold : UINT32_MAX;
 }
 
 /* The threshold is a cluster setting, which may change at any time. */
@@ -175,16 +177,16 @@ static void pod_gc_turn(struct reconciler *r, uint64_t now_ms)
 {
     (void)now_ms;
     struct pod_gc *c = pod_gc_of(r);
-    if (c->threshold == threshold_of(c->times)) return;
-    c->threshold = threshold_of(c->times);
+    if (c->threshold == threshold_of(r)) return;
+    c->threshold = threshold_of(r);
     pod_gc_enqueue(r);
 }
 
 static void pod_gc_init(struct reconciler *r, const struct controller_times *times)
 {
     struct pod_gc *c = pod_gc_of(r);
-    c->times = times;
-    c->threshold = threshold_of(times);
+    (void)times;
+    c->threshold = threshold_of(r);
     c->pods.compare = finished_compare;
 }
 

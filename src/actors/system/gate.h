@@ -177,7 +177,8 @@ struct gate {
     bool is_recording; /* The log is a recording of another cluster (proto/log/recording.h). */
     /* On such a master, the monotonic time up to which its state is known to have every change. */
     atomic_llong current_ms;
-    atomic_uint max_lag_ms; /* The lag above which such a master is not ready. */
+    /* The master's settings (proto/settings/setting.h), or NULL for the defaults. */
+    const struct live_settings *settings;
     /* The set of features that not all masters have yet, during an upgrade. Read it with gate_has_feature. */
     atomic_uint missing_features;
     /* The filter for requests that the rules of admission webhooks and policies may match (admission/rule_index.h). If
@@ -203,10 +204,7 @@ static inline int64_t gate_lag_ms(struct gate *g)
 }
 
 /* Returns whether this is a standby master that is too far behind to be ready. */
-static inline bool gate_is_behind(struct gate *g)
-{
-    return g->follows && gate_lag_ms(g) > g->max_lag_ms;
-}
+bool gate_is_behind(struct gate *g);
 
 static inline struct world *gate_live(const struct gate *g, struct system *s)
 {

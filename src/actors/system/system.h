@@ -21,6 +21,7 @@
 #include "proto/scalar/address.h"
 
 struct api_caller;
+struct live_settings;
 struct review;
 struct review_ticket;
 struct reviewer;
@@ -70,11 +71,13 @@ struct system_options {
     const char *advertised_node;
     /* The ranges from which nodes are allocated their pod CIDRs, one per IP family. */
     const struct ip_range *pod_ranges;
-    unsigned pod_range_count; /* If this is 0, the pod range is 10.244.0.0/16. */
+    unsigned pod_range_count; /* If this is 0, node_ranges_default is used. */
     /* The ranges from which Service addresses are allocated, one per IP family. */
     const struct ip_range *service_ranges;
     unsigned service_range_count; /* If this is 0, service_range_default is used. */
-    bool default_class;           /* Whether to create the StorageClass local-path. */
+    /* The master's settings (proto/settings/setting.h), or NULL for the defaults. */
+    const struct live_settings *settings;
+    bool default_class; /* Whether to create the StorageClass local-path. */
     enum leader_actors leader_actors;
     unsigned disabled_plugins; /* The admission plugins that do not run, as a bit mask. */
     /* No controller in this cluster creates the default ServiceAccounts. */

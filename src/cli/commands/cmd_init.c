@@ -2,6 +2,7 @@
 #include "cli/commands/commands.h"
 
 #include "setup/machine/checks/machine_checks.h"
+#include "setup/master/setting_args.h"
 #include "setup/procedures/init.h"
 #include "setup/settings/settings_start.h"
 
@@ -35,10 +36,10 @@ int cmd_init(struct invocation *c, struct error *err)
         SETTINGS_FILE_OPTIONS(w.settings_path, w.yes),
         {.name = "cluster-cidr",
          OPTION_IN(w.pod_ranges),
-         .help = "CIDR[,CIDR]  IP range for pods (default: 10.244.0.0/16)"},
+         .help = setting_option(SETTING_CLUSTER_CIDR)->help},
         {.name = "service-cluster-ip-range",
          OPTION_IN(w.service_ranges),
-         .help = "CIDR[,CIDR]  IP range for Services (default: 10.96.0.0/12)"},
+         .help = setting_option(SETTING_SERVICE_CLUSTER_IP_RANGE)->help},
         {.name = "legacy-behavior",
          OPTION_IN(w.legacy_behavior),
          .help = "MODE  disabled: behave like Kubernetes 1.36, without token Secrets and removed "

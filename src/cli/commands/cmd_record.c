@@ -3,6 +3,7 @@
 
 #include "history/retention/policy.h"
 #include "proto/scalar/names.h"
+#include "setup/master/setting_args.h"
 #include "setup/record/record.h"
 
 static const char about[] =
@@ -40,7 +41,7 @@ int cmd_record(struct invocation *c, struct error *err)
                  "(default: " RECORD_DEFAULT_KEEP_PAST ")"},
         {.name = "history-query-ms",
          OPTION_IN(a.history_query_ms),
-         .help = "MS  time for which a history query may search (default: 8000)"},
+         .help = setting_option(SETTING_HISTORY_QUERY_MS)->help},
         {.name = "listen",
          OPTION_IN(a.listen),
          .help =

@@ -3,6 +3,7 @@
 #include "api/server/advice.h"
 #include "base/trace.h"
 #include "proto/node/join_token.h"
+#include "proto/settings/setting.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -19,7 +20,6 @@ enum {
     OBSTACLE_REPORT_MS = (FLOATING_LIFETIME_S + 1) * 1000,
     /* The holder keeps the address through this many election timeouts without a leader. */
     LEADERLESS_ELECTIONS = 4,
-    DEFAULT_ELECTION_MS = 1000,
 };
 static_assert((int)LEASE_SLOTS == (int)STORE_PEERS_MAX, "every master can have the lease");
 
@@ -134,7 +134,7 @@ static const char *holder_objection(const struct floating_holder *h, uint64_t no
 {
     const struct core *core = h->core;
     uint64_t election_ms =
-        core->options.election_ms ? core->options.election_ms : DEFAULT_ELECTION_MS;
+        core->options.election_ms ? core->options.election_ms : SETTING_DEFAULT_ELECTION_MS;
     if (h->stop_ms && (now_ms >= h->stop_ms || !h->added_ms)) return "the master is stopping";
     if (!h->checked_ms) return "this machine's network has not been checked yet";
     if (h->obstacle.code) return h->obstacle.text;

@@ -307,6 +307,7 @@ static void core_open_actors(struct core *core)
         .pod_range_count = core->options.pod_range_count,
         .service_ranges = core->options.service_ranges,
         .service_range_count = core->options.service_range_count,
+        .settings = core->options.settings,
         .legacy_behavior = core->options.legacy_behavior,
         .default_class = core->options.default_class,
         .leader_actors = core->options.leader_actors,

@@ -311,7 +311,8 @@ static void core_gate_status(struct gate *gate, struct gate_status *out)
 void core_gate_init(struct core_gate *g, struct core *core)
 {
     *g = (struct core_gate){.core = core,
-                            .gate = {.query = core_gate_query,
+                            .gate = {.settings = core->options.settings,
+                                     .query = core_gate_query,
                                      .command = client_command_start,
                                      .listen = core_gate_listen,
                                      .history = core_gate_history,

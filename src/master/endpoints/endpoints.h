@@ -26,8 +26,7 @@ struct endpoints {
     struct gate *gate; /* The gate to the core, which also provides the corrected clock. */
     /* The master's keys, for the handlers in master/keys and master/join. */
     struct keyring *keyring;
-    struct rate_limit *joining;   /* Limits the rate of join requests. */
-    atomic_uint history_query_ms; /* The search time of a history query, or 0 for the default. */
+    struct rate_limit *joining; /* Limits the rate of join requests. */
     /* The state of the cluster's address on this master. Use it only on the core thread. */
     const struct cluster_address *address;
     const struct lost_log *lost;       /* It may be NULL. */

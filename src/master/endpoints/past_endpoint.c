@@ -24,17 +24,17 @@
 #include "proto/record/record.h"
 #include "proto/scalar/timefmt.h"
 #include "proto/schema/kind_holds.h"
+#include "proto/settings/setting.h"
 
 #include <inttypes.h>
 #include <semaphore.h>
 #include <stdatomic.h>
 
 enum {
-    QUESTION_MS = 8000,
+    REVIEWS_MS = 8000, /* A query may wait this long for the reviews of its permissions. */
     /* The extra time after the search for building a response from what has been found so far. */
     LATE_MS = 8000,
-    /* The maximum bytes of Secret names in the Event that records an access. */
-    SECRETS_MAX = 4096,
+    SECRETS_MAX = 4096, /* The most bytes of Secret names in the Event that records an access. */
 };
 
 static int answer_undo(struct past_question *q, struct past_log *log)
@@ -117,7 +117,7 @@ static void right_ask(void *query)
     const struct viewer *v = a->viewer;
     /* All queries share the history thread, so one must not keep it waiting. */
     if (r->waits_since_ms) a->reviews_ms += uv_now(a->edge->loop) - r->waits_since_ms;
-    if (!a->x || a->reviews_ms > QUESTION_MS) viewer_give_up(v);
+    if (!a->x || a->reviews_ms > REVIEWS_MS) viewer_give_up(v);
     r->waits_since_ms = uv_now(a->edge->loop);
     r->may = r->right == PAST_RIGHT_LIST     ? viewer_may_read(v, r->kind, r->ns, r->name)
              : r->right == PAST_RIGHT_REVIEW ? viewer_may_review(v, r->ns)
@@ -393,13 +393,13 @@ static void say_not_kept(struct history_request *a, struct past_log *log)
 static int history_request_find(struct history_request *a, struct past_log *log)
 {
     enum { TRIES = 3 };
-    unsigned search_ms = a->edge->history_query_ms ? a->edge->history_query_ms : QUESTION_MS;
     int rc = 0;
     for (int i = 0; i < TRIES; i++) {
         struct entry_cache entries = {0};
         buf_clear(&a->question.json);
         rc = past_log_refresh(log, &a->question.err);
-        a->question.end_ms = clock_now_ms() + search_ms;
+        a->question.end_ms =
+            clock_now_ms() + setting_number(a->edge->gate->settings, SETTING_HISTORY_QUERY_MS);
         log->end_ms = a->question.end_ms + LATE_MS;
         log->left = &a->gone;
         log->confined_ns = a->confined_ns;

@@ -426,12 +426,13 @@ static void join_put_ranges(const struct master_options *master, int64_t now_ms,
         ip_ranges_write(o->service_ranges, o->service_range_count, &services);
     else
         ip_ranges_write(&service_range_default, 1, &services);
-    record_write_json(json,
-                      RECORD(FIELD_TEXT("podRanges", &pods), FIELD_TEXT("serviceRanges", &services),
-                             FIELD_INT("timeMs", now_ms), OMIT_EMPTY(FIELD_TEXT("peer", peer)),
-                             OMIT_EMPTY(FIELD_UINT("nodeMtu", master->node_mtu)),
-                             OMIT_EMPTY(FIELD_BOOL("networkPlugin", master->has_network_plugin)),
-                             OMIT_EMPTY(FIELD_UINT("interfaceMtu", interface.mtu))));
+    record_write_json(
+        json,
+        RECORD(FIELD_TEXT("podRanges", &pods), FIELD_TEXT("serviceRanges", &services),
+               FIELD_INT("timeMs", now_ms), OMIT_EMPTY(FIELD_TEXT("peer", peer)),
+               OMIT_EMPTY(FIELD_UINT("nodeMtu", setting_number(o->settings, SETTING_NODE_MTU))),
+               OMIT_EMPTY(FIELD_BOOL("networkPlugin", master->has_network_plugin)),
+               OMIT_EMPTY(FIELD_UINT("interfaceMtu", interface.mtu))));
 }
 
 void join_endpoint_serve(struct request *r)

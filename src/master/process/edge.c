@@ -72,10 +72,9 @@ static int edge_open_api(struct edge *e)
     options.front_proxy = &e->m->front_proxy;
     options.webhook_failures = &e->m->extensions.failures;
     options.metrics = e->m->request_metrics;
-    e->endpoints =
-        (struct endpoints){&e->m->core,         e->m->store,    e->m->past,  &e->loop,
-                           &e->inbox,           options.gate,   &e->m->keys, &e->joining,
-                           o->history_query_ms, &e->m->address, &e->m->lost, &e->m->settings};
+    e->endpoints = (struct endpoints){&e->m->core,    e->m->store,  e->m->past,     &e->loop,
+                                      &e->inbox,      options.gate, &e->m->keys,    &e->joining,
+                                      &e->m->address, &e->m->lost,  &e->m->settings};
     endpoints_attach(&e->endpoints, &options);
     options.master_handlers[MASTER_SCHEDULED_BACKUPS] = backups_endpoint_serve;
     options.master_handlers[MASTER_SETTINGS] = settings_endpoint_serve;
@@ -176,7 +175,6 @@ struct edge_settings {
     struct inbox_task task;
     struct edge *edge;
     struct api_options api;
-    unsigned history_query_ms;
     char *tokens; /* This is NULL if they have not changed. */
 };
 
@@ -184,7 +182,6 @@ static void edge_use_settings(struct inbox_task *task)
 {
     struct edge_settings *s = container_of(task, struct edge_settings, task);
     struct error err = {0};
-    s->edge->endpoints.history_query_ms = s->history_query_ms;
     if (s->tokens && api_change_tokens(s->edge->api, str_of(s->tokens), &err))
         trace_error("settings", "tokens: %s", err.text);
     api_change_options(s->edge->api, &s->api);
@@ -195,10 +192,7 @@ static void edge_use_settings(struct inbox_task *task)
 void edge_change(struct edge *e, bool has_new_tokens)
 {
     struct edge_settings *s = mem_new(struct edge_settings);
-    *s = (struct edge_settings){.task.run = edge_use_settings,
-                                .edge = e,
-                                .api = e->m->options.api,
-                                .history_query_ms = e->m->options.history_query_ms};
+    *s = (struct edge_settings){.task.run = edge_use_settings, .edge = e, .api = e->m->options.api};
     if (has_new_tokens) s->tokens = mem_strdup(settings_effects_spelling(e->m, SETTING_TOKENS));
     inbox_post(&e->inbox, &s->task);
 }

@@ -31,6 +31,7 @@ static void set_startup_options(struct master *m, const struct settings *s)
 {
     struct core_options *o = &m->options.core;
     struct settings_effects *e = &m->effects;
+    o->settings = &e->live;
     o->pod_ranges = e->pod_ranges;
     o->pod_range_count = settings_ranges(s, SETTING_CLUSTER_CIDR, e->pod_ranges);
     o->service_ranges = e->service_ranges;
@@ -56,7 +57,6 @@ static void set_core_options(struct master *m, struct core_options *o)
     o->keep_past = e->keep_past;
     o->expands_history = !settings_is_default(&e->current, SETTING_HISTORY_COMPRESSION);
     o->scrub_period_ms = settings_number(&e->current, SETTING_BACKGROUND_CHECK_HOURS) * 3600 * 1000;
-    o->times.terminated_pods_max = settings_terminated_pods_max(&e->current);
 }
 
 static void set_api_options(struct master *m, const struct settings *s)
@@ -92,6 +92,14 @@ static void warn_of_open_access(void)
                "then start the masters with --authorization rbac");
 }
 
+/* Interned texts are never freed, which rules out files and secrets. */
+static bool is_published(const struct settings_effects *e, enum setting which)
+{
+    const unsigned traits = setting_rows[which].traits;
+    if (traits & (SETTING_IS_FILE | SETTING_IS_SECRET)) return false;
+    return !(traits & SETTING_NEEDS_RESTART) || !e->live.of[which];
+}
+
 /* Does the part of the work that is the same at the start and later. */
 static int change_shared(struct master *m, const struct settings *s, uint64_t changed,
                          struct error *err)
@@ -101,8 +109,10 @@ static int change_shared(struct master *m, const struct settings *s, uint64_t ch
     const uint64_t logins =
         due & (settings_from_to(SETTING_AUTHENTICATION_CONFIG, SETTING_OIDC_SIGNING_ALGS) |
                setting_bit(SETTING_WEB_UI_CLIENT_SECRET));
-    for (enum setting which = 0; which < SETTING_COUNT; which++)
+    for (enum setting which = 0; which < SETTING_COUNT; which++) {
         settings_set(&e->current, which, s->of[which]);
+        if (is_published(e, which)) e->live.of[which] = istr_of(settings_get(s, which));
+    }
     e->failed = master_audit_change(m->audit, s, due, err);
     if (logins && change_logins(m, s, err)) e->failed |= logins;
     if (changed & settings_from_to(SETTING_SERVICE_ACCOUNT_ISSUER, SETTING_API_AUDIENCES))
@@ -112,9 +122,6 @@ static int change_shared(struct master *m, const struct settings *s, uint64_t ch
     set_api_options(m, s);
     if (changed & setting_bit(SETTING_AUTHORIZATION) && m->options.api.open_access)
         warn_of_open_access();
-    m->options.history_query_ms = (unsigned)settings_number(s, SETTING_HISTORY_QUERY_MS);
-    m->options.max_lag_ms = (unsigned)settings_number(s, SETTING_MAX_LAG_MS);
-    m->options.node_mtu = (unsigned)settings_number(s, SETTING_NODE_MTU);
     m->options.has_network_plugin = network_settings_providers(s) & PROVIDERS_EXTERNAL_PODS;
     return e->failed ? err->code : 0;
 }
@@ -137,8 +144,6 @@ int settings_effects_change(struct master *m, const struct settings *s, struct e
     if (!changed && !m->effects.failed) return 0;
     int rc = change_shared(m, s, changed, err);
     set_core_options(m, &core->options);
-    controllers_set_terminated_pods_max(core->controllers, core->options.times.terminated_pods_max);
-    core->gate.gate.max_lag_ms = m->options.max_lag_ms;
     memcpy(core->members.own.keep_past, m->effects.keep_past, sizeof m->effects.keep_past);
     core->members.own.audit = m->options.api.audit;
     members_changed(&core->members);

@@ -1,4 +1,5 @@
-/* Puts settings into effect in all parts of a master. It runs on the core thread. */
+/* Puts settings into effect in all parts of a master. It runs on the core thread. Code that reads its setting with
+ * setting_text or setting_number needs nothing here. */
 #pragma once
 
 #include "master/settings/rules/settings.h"
@@ -11,6 +12,7 @@ struct settings_effects {
     struct settings current; /* The settings of the last call. */
     uint64_t failed;         /* Those of them that are not in effect because of an error. */
     /* The memory into which the core's options point. */
+    struct live_settings live;
     char keep_past[KEEP_PAST_TEXT];
     struct ip_range pod_ranges[2], service_ranges[2];
 };

@@ -79,7 +79,6 @@ int site_role_open(struct master *m, struct error *err)
     site_client_init(&m->site_client, m->loop, m->peer_tls);
     m->site.net = &m->site_client.net;
     m->site.dir = o->dir;
-    m->site.max_lag_ms = o->max_lag_ms;
     m->site.restart = role_restart;
     m->site.describe_ports = role_describe_ports;
     m->site.put_keys = o->manages_keys ? role_put_keys : NULL;

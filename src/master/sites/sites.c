@@ -13,7 +13,6 @@ enum {
     HANDOVER_STAY_MS = 100,
     LOSS_CHECK_MS = 5000,
     PAUSE_MS = 1500, /* A longer time between two ticks counts as a pause of the process. */
-    MAX_LAG_MS = 60 * 1000,
 };
 
 void sites_save(struct sites *s)
@@ -180,7 +179,6 @@ struct sites *sites_new(struct core *core, const struct site_hooks *hooks)
     list_init(&s->copy.readers);
     site_peers_refresh(s);
     core->gate.gate.follows = core->follows;
-    core->gate.gate.max_lag_ms = s->options->max_lag_ms ? s->options->max_lag_ms : MAX_LAG_MS;
     return s;
 }
 

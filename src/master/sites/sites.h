@@ -28,7 +28,6 @@ struct site_options {
     struct site_net *net;
     const char *dir;         /* The master's data directory. */
     struct site_start start; /* The outcome of site_start. */
-    unsigned max_lag_ms; /* The lag above which a standby master is not ready. 0 means a minute. */
     /* Asks for the master to be stopped and started again, which it must be before it can take its new role. */
     void (*restart)(struct core *core);
     /* These two functions append the cluster's keys as msgpack, and store the keys of another master. They are NULL if

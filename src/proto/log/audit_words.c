@@ -22,8 +22,8 @@ enum { AUDIT_WORDS = COUNT_OF(audit_words) };
 bool audit_words_parse(const char *text, unsigned *out)
 {
     struct str rest = str_of(text), word;
-    *out = text ? 0 : AUDIT_DEFAULT;
-    while (text && str_split(&rest, ',', &word)) {
+    *out = 0;
+    while (str_split(&rest, ',', &word)) {
         size_t i = 0;
         while (i < AUDIT_WORDS && !str_is(word, audit_words[i].word)) i++;
         if (i == AUDIT_WORDS) return false;

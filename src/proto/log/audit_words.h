@@ -16,10 +16,9 @@ enum audit_words {
     AUDIT_PORT_FORWARDS = 64,
     AUDIT_SECRET_READS = 128,
     AUDIT_ALL = 255,
-    AUDIT_DEFAULT = AUDIT_TOKENS | AUDIT_REFUSED_WRITES | AUDIT_PAST,
 };
-/* Parses a value such as "tokens,refused-writes", "none" or "all" into a bit mask. NULL selects AUDIT_DEFAULT. Returns
- * false if a word is unknown. */
+/* Parses a value such as "tokens,refused-writes", "none" or "all" into a bit mask. Returns false
+ * if a word is unknown. */
 MUST_CHECK bool audit_words_parse(const char *text, unsigned *out);
 /* Appends the bit mask as a comma-separated list of words. It never writes "all" or "none". */
 void audit_words_put(unsigned words, struct buf *out);

@@ -1,4 +1,5 @@
 /* Opens, starts and closes a quorum. */
+#include "proto/settings/setting.h"
 #include "raft/io/io.h"
 #include "raft/members/floor.h"
 #include "raft/members/membership.h"
@@ -19,8 +20,6 @@
 #include <assert.h>
 
 enum {
-    HEARTBEAT_MS = 100,
-    ELECTION_MS = 1000,
     /* How long libraft waits for a follower to install a keyframe. install_source.c detects a stall much earlier. */
     INSTALL_TIMEOUT_MS = 10 * 60 * 1000,
     KEYFRAME_BYTES = 32 * 1024 * 1024,
@@ -57,8 +56,8 @@ static int quorum_check(const struct quorum_options *o, bool lists_members, stru
 
 static void quorum_defaults(struct quorum_options *o)
 {
-    if (!o->heartbeat_ms) o->heartbeat_ms = HEARTBEAT_MS;
-    if (!o->election_ms) o->election_ms = ELECTION_MS;
+    if (!o->heartbeat_ms) o->heartbeat_ms = SETTING_DEFAULT_HEARTBEAT_MS;
+    if (!o->election_ms) o->election_ms = SETTING_DEFAULT_ELECTION_MS;
     if (!o->keyframe_bytes) o->keyframe_bytes = KEYFRAME_BYTES;
     if (!o->keyframe_entries) o->keyframe_entries = KEYFRAME_ENTRIES;
     if (!o->piece_bytes) o->piece_bytes = PIECE_BYTES;

@@ -6,14 +6,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+/* The option has the same --help text as for `logship master`. */
+#define MASTERS_HELP ""
+
 /* Declares an option that only `logship up` takes, and that is saved under its own name. */
 #define SAVED_BY_UP(option, placeholder)                                                           \
     .name = (option), .setting = (option),                                                         \
     .meanings = {placeholder "  as for 'logship master'. Saved for later starts; '' clears it"}
 
 /* Declares an option of `logship up` and `logship master replace` that is never saved. */
-#define TUNING(option, placeholder, text)                                                          \
-    .name = (option), .meanings = {placeholder "  " text, placeholder "  as for 'logship up'"}
+#define TUNING(option) .name = (option), .meanings = {MASTERS_HELP, MASTERS_HELP}
 
 static const struct passed_option {
     const char *name;
@@ -26,20 +28,14 @@ static const struct passed_option {
     bool is_file;   /* The value is a file name, which is saved as an absolute path. */
     bool inherited; /* A fork inherits the option from the original cluster. */
 } table[] = {
-    {TUNING("election-ms", "MS", "Raft election timeout (default: 1000)")},
-    {TUNING("node-grace-ms", "MS",
-            "time without a heartbeat before a node is marked not ready (default: 40000)")},
-    {TUNING("autoscaler-sync-ms", "MS",
-            "interval between evaluations of a HorizontalPodAutoscaler (default: 15000)")},
-    {TUNING("history-query-ms", "MS", "time for which a history query may search (default: 8000)")},
-    {TUNING("keyframe-entries", "N",
-            "write a snapshot of the state to keyframes/ every N log entries")},
-    {TUNING("edges", "N",
-            "number of threads per master that serve clients and nodes (default: one for every "
-            "four usable cores, from 1 to 4)")},
+    {TUNING("election-ms")},
+    {TUNING("node-grace-ms")},
+    {TUNING("autoscaler-sync-ms")},
+    {TUNING("history-query-ms")},
+    {TUNING("keyframe-entries")},
+    {TUNING("edges")},
     {.name = "authorization",
-     .meanings = {"MODE  rbac (the default): role-based access control; open: allow every API "
-                  "client to do everything. Saved for later starts"},
+     .meanings = {"MODE  rbac or open, as for 'logship master'. Saved for later starts"},
      .setting = "open-access",
      .when = "open",
      .inherited = true},
@@ -120,7 +116,8 @@ struct option_rows *passed_options_rows(enum passing_verb verb)
     for (size_t i = 0; i < COUNT; i++) {
         if (!table[i].meanings[verb]) continue;
         items[rows.count] = *master_row(i);
-        items[rows.count++].help = table[i].meanings[verb];
+        if (*table[i].meanings[verb]) items[rows.count].help = table[i].meanings[verb];
+        rows.count++;
     }
     return &rows;
 }

@@ -1,6 +1,6 @@
 #include "setup/machine/range_check.h"
 
-#include "actors/admission/addresses/service_range.h"
+#include "proto/settings/setting.h"
 #include "setup/machine/network_items.h"
 #include "setup/master/master_args.h"
 
@@ -12,13 +12,11 @@ static void set_ranges(struct machine *m, enum range_use use, struct str text)
 
 void range_check_read_options(struct machine *m)
 {
-    char services[IP_RANGE_TEXT];
-    const char *const defaults[RANGE_USES] = {[RANGE_PODS] = DEFAULT_POD_RANGE,
-                                              [RANGE_SERVICES] =
-                                                  ip_range_text(service_range_default, services)};
+    static const enum setting settings[RANGE_USES] = {
+        [RANGE_PODS] = SETTING_CLUSTER_CIDR, [RANGE_SERVICES] = SETTING_SERVICE_CLUSTER_IP_RANGE};
     for (enum range_use use = 0; use < RANGE_USES; use++) {
         const char *given = options_file_get(&m->master.options, range_option(use));
-        set_ranges(m, use, str_of(given ? given : defaults[use]));
+        set_ranges(m, use, str_of(given ? given : setting_default(settings[use])));
     }
 }
 

@@ -218,20 +218,11 @@ static void backed_up_add(struct arg_list *list, const char *option)
  * that name files, and others that do not depend on the machine. */
 static const char *const *backed_up_args(const char *const *shared)
 {
-    static const char *const plain[] = {"--audit-log-path",
-                                        "--audit-log-maxsize",
-                                        "--audit-log-maxage",
-                                        "--audit-log-maxbackup",
-                                        "--audit-webhook-batch-max-size",
-                                        "--audit-webhook-batch-max-wait",
-                                        "--audit-webhook-batch-buffer-size",
-                                        "--history-compression",
-                                        "--history-query-ms"};
     static struct arg_list list;
     for (; shared && *shared; shared++) arg_list_add(&list, *shared, NULL);
     for (const struct bundled_file *f = bundled_files; f->option; f++)
         backed_up_add(&list, f->option);
-    for (size_t i = 0; i < COUNT_OF(plain); i++) backed_up_add(&list, plain[i]);
+    setting_args_put_backed_up(&list);
     return list.words.items;
 }
 

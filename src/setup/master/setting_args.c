@@ -76,7 +76,7 @@ __attribute__((constructor)) static void setting_options_init(void)
         setting_options[which] = (struct option_row){.name = setting_rows[which].option,
                                                      .type = option_type_of(which),
                                                      .value = &setting_values[which],
-                                                     .help = setting_rows[which].help};
+                                                     .help = setting_help(which)};
         if (setting_options[which].type == OPTION_READER)
             setting_values[which].reader.read = setting_text_is_valid;
     }
@@ -229,6 +229,15 @@ void setting_args_put_shared(struct arg_list *out)
             setting_options[which].type == OPTION_LIST ? &setting_values[which].list : &one;
         for (size_t i = 0; i < values->count; i++)
             arg_list_add(out, istr_printf("--%s", setting_rows[which].option), values->items[i]);
+    }
+}
+
+void setting_args_put_backed_up(struct arg_list *out)
+{
+    for (enum setting which = 0; which < SETTING_COUNT; which++) {
+        const char *text = given_text(which);
+        if (text && *text && setting_rows[which].traits & SETTING_IS_BACKED_UP)
+            arg_list_add(out, istr_printf("--%s", setting_rows[which].option), text);
     }
 }
 

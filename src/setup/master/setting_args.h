@@ -7,6 +7,11 @@
 struct master_options;
 
 extern struct option_rows setting_option_rows;
+/* Returns the option of one setting, for another command that takes it too. */
+static inline const struct option_row *setting_option(enum setting which)
+{
+    return &setting_option_rows.items[which];
+}
 
 /* Checks the parsed options, reads their files, and fills in out->given, out->spelled and out->setting_files. */
 MUST_CHECK int setting_args_read(struct master_options *out, struct error *err);
@@ -15,6 +20,8 @@ MUST_CHECK int setting_args_read(struct master_options *out, struct error *err);
 bool setting_args_check(const char *verb, const char *const given[SETTING_COUNT]);
 /* Appends the options that a joining master inherits, as they were given. */
 void setting_args_put_shared(struct arg_list *out);
+/* Appends those that are not inherited, but are in scheduled backups. */
+void setting_args_put_backed_up(struct arg_list *out);
 /* Returns the path that the option of a setting names, or NULL if it names none. It does not open the file. */
 const char *setting_args_file(enum setting which);
 

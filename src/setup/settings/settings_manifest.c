@@ -26,7 +26,7 @@ int settings_read_option(struct settings *s, enum setting which, const char *val
     buf_auto struct buf content = BUF_INIT;
     mem_auto char *option = mem_printf("--%s", setting_rows[which].option);
     if (!*value) {
-        settings_set(s, which, str_not_null(setting_rows[which].default_text));
+        settings_set(s, which, setting_default(which));
         return 0;
     }
     if (!(setting_rows[which].traits & SETTING_IS_FILE))

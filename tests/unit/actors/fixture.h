@@ -194,6 +194,7 @@ static inline struct fixture *fixture_open_as(const struct controller_times *tim
                                             .service_range_count = more->service_range_count,
                                             .default_class = more->default_class,
                                             .legacy_behavior = more->legacy_behavior,
+                                            .settings = more->settings,
                                             .reviewer = more->reviewer,
                                             .rule_filter = more->rule_filter,
                                             .api_caller = more->api_caller,

@@ -3,6 +3,7 @@
 #include "base/digest.h"
 #include "base/mem.h"
 #include "proto/node/kubelet.h"
+#include "proto/settings/setting.h"
 
 enum { NODE_BITS_4 = 24, NODE_BITS_6 = 64 };
 
@@ -259,7 +260,13 @@ void node_ranges_restored(struct node_ranges *n)
     }
 }
 
-const struct ip_range node_ranges_default = {{4, {10, 244}}, 16};
+struct ip_range node_ranges_default;
+
+__attribute__((constructor)) static void node_ranges_default_init(void)
+{
+    if (!ip_range_parse(str_of(setting_default(SETTING_CLUSTER_CIDR)), &node_ranges_default))
+        abort();
+}
 
 void node_ranges_init(struct node_ranges *n, struct world *w, const struct ip_range *ranges,
                       unsigned count)

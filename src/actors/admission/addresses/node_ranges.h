@@ -27,7 +27,7 @@ struct node_ranges {
     struct list holds;
 };
 
-extern const struct ip_range node_ranges_default; /* The default is 10.244.0.0/16. */
+extern struct ip_range node_ranges_default; /* It is set before main runs, and never changes. */
 
 /* `ranges` holds the cluster's pod ranges, at most one per IP family. If `count` is 0, the default is used. */
 void node_ranges_init(struct node_ranges *n, struct world *w, const struct ip_range *ranges,

@@ -1,10 +1,19 @@
 #include "actors/admission/addresses/service_range.h"
 
+#include "proto/settings/setting.h"
+
 /* The limits of a range and of its band match Kubernetes. */
 enum { HOST_BITS_MAX = 64, HOST_BITS_MIN = 3, BAND_SHARE = 16, BAND_MAX = 256 };
 enum { POOL_BITS = 20, CLASSIC_BITS_MIN = 4 };
 
-const struct ip_range service_range_default = {{4, {10, 96}}, 12};
+struct ip_range service_range_default;
+
+__attribute__((constructor)) static void service_range_default_init(void)
+{
+    if (!ip_range_parse(str_of(setting_default(SETTING_SERVICE_CLUSTER_IP_RANGE)),
+                        &service_range_default))
+        abort();
+}
 
 static unsigned host_bits(struct ip_range range)
 {

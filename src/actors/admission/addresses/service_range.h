@@ -16,7 +16,7 @@ enum {
     SERVICE_PLACE_DNS = 10,    /* The address of the Service `kube-dns`. */
 };
 
-extern const struct ip_range service_range_default; /* The default is 10.96.0.0/12. */
+extern struct ip_range service_range_default; /* It is set before main runs, and never changes. */
 
 /* Parses the value of --service-cluster-ip-range, which is one range or an IPv4 and an IPv6 range. Returns false if the
  * value is malformed, or if a range is too small or too large (SERVICE_RANGE_LIMITS). */

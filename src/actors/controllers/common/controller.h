@@ -6,7 +6,7 @@
 
 /* The durations and limits of controllers that an operator or a test can configure. All fields are uint32_t. */
 struct controller_times {
-    /* How long a node may be silent before its status becomes Unknown. The default is 40,000. */
+    /* How long a node may be silent before its status becomes Unknown. It is the setting node-grace-ms. */
     uint32_t node_grace_ms;
     /* How long a node must be missing before the pods that are bound to it are removed. The default is
      * node_grace_ms. */
@@ -21,15 +21,13 @@ struct controller_times {
     uint32_t endpoints_every_ms;
     /* The age at which Event objects are removed. The default is 3,600,000. */
     uint32_t event_ttl_ms;
-    /* The interval between two evaluations of one HorizontalPodAutoscaler. The default is 15,000. */
+    /* The interval between two evaluations of one HorizontalPodAutoscaler. It is the setting autoscaler-sync-ms. */
     uint32_t autoscaler_sync_ms;
     /* The minimum time that a deleted namespace stays Terminating, so that clients can observe that phase. The default
      * is 5,000. */
     uint32_t namespace_terminating_ms;
     /* The delay after the first failure of a Job's pod, which doubles with each further one. 0 means 10,000. */
     uint32_t job_backoff_ms;
-    /* The number of finished pods that are kept, or UINT32_MAX to keep all. The default is 12,500. */
-    uint32_t terminated_pods_max;
 };
 extern const struct controller_times controller_times_default;
 /* Returns `given` with every field that is 0 replaced by its default. */

@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "proto/record/record.h"
+#include "proto/settings/setting.h"
 
 #include <stdatomic.h>
 
@@ -37,7 +38,8 @@ void account_issuer_configure(const char *issuers, const char *audiences, const 
 struct str account_issuer(void)
 {
     const struct mp issuers = atomic_load(&issuer_settings)->issuers;
-    return issuers.count ? mp_str(mp_at(issuers, 0)) : STR(ACCOUNT_ISSUER_DEFAULT);
+    return issuers.count ? mp_str(mp_at(issuers, 0))
+                         : str_of(setting_default(SETTING_SERVICE_ACCOUNT_ISSUER));
 }
 
 const char *account_issuer_jwks_uri(void)
@@ -47,13 +49,13 @@ const char *account_issuer_jwks_uri(void)
 
 bool account_issuer_is_ours(struct str issuer)
 {
-    return str_is(issuer, ACCOUNT_ISSUER_DEFAULT) ||
+    return str_is(issuer, setting_default(SETTING_SERVICE_ACCOUNT_ISSUER)) ||
            mp_list_has(atomic_load(&issuer_settings)->issuers, issuer);
 }
 
 bool account_audience_denotes_us(struct str audience)
 {
-    return str_is(audience, ACCOUNT_ISSUER_DEFAULT) ||
+    return str_is(audience, setting_default(SETTING_SERVICE_ACCOUNT_ISSUER)) ||
            mp_list_has(atomic_load(&issuer_settings)->audiences, audience);
 }
 
@@ -70,7 +72,9 @@ void account_put_our_audience(struct buf *out)
     if (audiences.count)
         mp_put(out, audiences);
     else
-        record_write(out, FIELD_ARRAY(NULL, FIELD_TEXT(NULL, ACCOUNT_ISSUER_DEFAULT)));
+        record_write(
+            out,
+            FIELD_ARRAY(NULL, FIELD_TEXT(NULL, setting_default(SETTING_SERVICE_ACCOUNT_ISSUER))));
 }
 
 void account_put_wanted_audience(struct mp wanted, struct buf *out)

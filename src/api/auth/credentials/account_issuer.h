@@ -5,8 +5,6 @@
 #include "base/buf.h"
 #include "proto/codec/mp.h"
 
-#define ACCOUNT_ISSUER_DEFAULT "https://kubernetes.default.svc.cluster.local"
-
 /* Changes the settings, even while other threads use them. The lists have commas between their items, and NULL or ""
  * selects a default. The first issuer is written into new tokens, and the audiences default to the issuers. `jwks_uri`
  * is the URL of the keys in the discovery document. */

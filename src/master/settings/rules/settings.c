@@ -4,6 +4,7 @@
 #include "master/settings/rules/settings_parsers.h"
 
 #include <assert.h>
+#include <inttypes.h>
 
 static_assert(SETTING_COUNT < 64, "a set of settings fits into a uint64_t");
 
@@ -21,7 +22,19 @@ void settings_set(struct settings *s, enum setting which, const char *text)
 
 const char *settings_get(const struct settings *s, enum setting which)
 {
-    return s->of[which] ? s->of[which] : str_not_null(setting_rows[which].default_text);
+    return s->of[which] ? s->of[which] : setting_default(which);
+}
+
+char *setting_help(enum setting which)
+{
+    const struct setting_row *row = &setting_rows[which];
+    const char *usual = row->default_meaning ? row->default_meaning : row->default_text;
+    struct buf help = BUF_INIT;
+    buf_puts(&help, row->help);
+    if (row->valid.min)
+        buf_printf(&help, ", from %" PRIu64 " to %" PRIu64, row->valid.min, row->valid.max);
+    if (*usual) buf_printf(&help, " (default: %s)", usual);
+    return buf_detach(&help);
 }
 
 enum setting setting_find(struct str name)
@@ -39,7 +52,7 @@ uint64_t settings_number(const struct settings *s, enum setting which)
 
 bool settings_is_default(const struct settings *s, enum setting which)
 {
-    return strcmp(settings_get(s, which), str_not_null(setting_rows[which].default_text)) == 0;
+    return strcmp(settings_get(s, which), setting_default(which)) == 0;
 }
 
 uint64_t settings_differences(const struct settings *a, const struct settings *b)
@@ -58,8 +71,7 @@ int settings_parse(struct settings *s, enum setting which, struct str text, cons
     buf_append(&terminated, str_not_null(text.p), text.n);
     const struct setting_input in = {.row = row, .label = label, .text = buf_str(&terminated)};
     int rc = row->parse(&in, &canonical, err);
-    if (!rc)
-        settings_set(s, which, canonical.len ? canonical.data : str_not_null(row->default_text));
+    if (!rc) settings_set(s, which, canonical.len ? canonical.data : row->default_text);
     return rc;
 }
 

@@ -1,65 +1,11 @@
 /* The settings of a cluster: the options of a master that should be equal on all masters. One table describes them
- * (settings_table.c). This code does no I/O. */
+ * (proto/settings/settings.def). This code does no I/O. */
 #pragma once
 
 #include "base/buf.h"
 #include "base/error.h"
 #include "proto/codec/mp.h"
-
-#define DEFAULT_POD_RANGE "10.244.0.0/16"
-
-/* Masters exchange these numbers, so a new setting goes at the end. */
-enum setting {
-    SETTING_KEEP_PAST,
-    SETTING_HISTORY_COMPRESSION,
-    SETTING_HISTORY_QUERY_MS,
-    SETTING_AUTHORIZATION,
-    SETTING_TOKENS,
-    SETTING_AUTHENTICATION_CONFIG,
-    SETTING_OIDC_ISSUER_URL,
-    SETTING_OIDC_CLIENT_ID,
-    SETTING_OIDC_CA,
-    SETTING_OIDC_USERNAME_CLAIM,
-    SETTING_OIDC_USERNAME_PREFIX,
-    SETTING_OIDC_GROUPS_CLAIM,
-    SETTING_OIDC_GROUPS_PREFIX,
-    SETTING_OIDC_REQUIRED_CLAIM,
-    SETTING_OIDC_SIGNING_ALGS,
-    SETTING_WEB_UI_CLIENT_ID,
-    SETTING_WEB_UI_SCOPES,
-    SETTING_SERVICE_ACCOUNT_ISSUER,
-    SETTING_SERVICE_ACCOUNT_JWKS_URI,
-    SETTING_API_AUDIENCES,
-    SETTING_AUDIT,
-    SETTING_AUDIT_POLICY,
-    SETTING_AUDIT_LOG_PATH,
-    SETTING_AUDIT_LOG_MAXSIZE,
-    SETTING_AUDIT_LOG_MAXAGE,
-    SETTING_AUDIT_LOG_MAXBACKUP,
-    SETTING_AUDIT_WEBHOOK_CONFIG,
-    SETTING_AUDIT_WEBHOOK_BATCH_MAX_SIZE,
-    SETTING_AUDIT_WEBHOOK_BATCH_MAX_WAIT,
-    SETTING_AUDIT_WEBHOOK_BATCH_BUFFER_SIZE,
-    SETTING_CLUSTER_CIDR,
-    SETTING_SERVICE_CLUSTER_IP_RANGE,
-    SETTING_NODE_MTU,
-    SETTING_CONTROLLERS,
-    SETTING_SCORING_STRATEGY,
-    SETTING_TERMINATED_POD_GC_THRESHOLD,
-    SETTING_NODE_GRACE_MS,
-    SETTING_AUTOSCALER_SYNC_MS,
-    SETTING_KUBERNETES_VERSION,
-    SETTING_HEARTBEAT_MS,
-    SETTING_ELECTION_MS,
-    SETTING_MAX_LAG_MS,
-    SETTING_WEB_UI_CLIENT_SECRET,
-    SETTING_POD_NETWORK,
-    SETTING_SERVICE_PROXY,
-    SETTING_NETWORK_POLICY,
-    SETTING_UPGRADE_CONFIRMATION,
-    SETTING_BACKGROUND_CHECK_HOURS,
-    SETTING_COUNT
-};
+#include "proto/settings/setting.h"
 
 /* A set of settings is a mask of these bits. */
 static inline uint64_t setting_bit(enum setting which)
@@ -79,6 +25,8 @@ enum setting_trait {
     SETTING_IS_INHERITED = 8,   /* `logship join` copies the option to a new master. */
     SETTING_MAY_DIFFER = 16,    /* It is no problem if masters have different options. */
     SETTING_IS_REPEATABLE = 32, /* The values of a repeated option add up. */
+    SETTING_IS_BACKED_UP =
+        64, /* Scheduled backups have the option, although it is not inherited. */
 };
 
 /* The settings of a group are valid or safe only together. */
@@ -106,9 +54,10 @@ struct setting_bounds {
 };
 
 struct setting_row {
-    const char *name;         /* The key in a document, such as "audit-policy". */
-    const char *option;       /* The master's option, such as "audit-policy-file". */
-    const char *default_text; /* The canonical text of the default, or NULL if it is empty. */
+    const char *name;            /* The key in a document, such as "audit-policy". */
+    const char *option;          /* The master's option, such as "audit-policy-file". */
+    const char *default_text;    /* The canonical text of the default, which may be empty. */
+    const char *default_meaning; /* What the help says instead of that text, or NULL. */
     unsigned traits;
     enum setting_group group;
     enum setting_shape shape;
@@ -117,7 +66,8 @@ struct setting_row {
     const char *alternative; /* The other values of a setting with few, as in "a or b". */
     /* The numbers that a master can run with, and those that a document may introduce. */
     struct setting_bounds valid, safe;
-    const char *help; /* The --help text of the option. */
+    const char *
+        help; /* The --help text of the option, to which setting_help adds the bounds and the default. */
 };
 extern const struct setting_row setting_rows[SETTING_COUNT];
 
@@ -132,6 +82,8 @@ void settings_free(struct settings *s);
 void settings_set(struct settings *s, enum setting which, const char *text);
 /* Returns the value or else the default, and never NULL. */
 const char *settings_get(const struct settings *s, enum setting which);
+/* Returns the complete --help text of the option. The caller frees it with mem_free. */
+char *setting_help(enum setting which);
 /* Returns SETTING_COUNT if no setting has this name. */
 enum setting setting_find(struct str name);
 

@@ -143,7 +143,7 @@ static int read_setting(enum setting which, struct mp value, struct settings *ou
     }
     if (strlen(text.data) != text.len)
         return error_set(err, E_INVALID, "%s must not contain a NUL character", row->name);
-    if (!text.len && !row->default_text) {
+    if (!text.len && !*row->default_text) {
         settings_set(out, which, "");
         return 0;
     }

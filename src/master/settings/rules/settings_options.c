@@ -83,12 +83,6 @@ unsigned settings_ranges(const struct settings *s, enum setting which, struct ip
     return ip_ranges_parse(str_of(settings_get(s, which)), out, &count) ? count : 0;
 }
 
-uint32_t settings_terminated_pods_max(const struct settings *s)
-{
-    uint64_t threshold = settings_number(s, SETTING_TERMINATED_POD_GC_THRESHOLD);
-    return threshold ? (uint32_t)threshold : UINT32_MAX;
-}
-
 bool settings_log_fits_data_dir(const char *relative)
 {
     return !strchr(relative, '/') || str_starts(str_of(relative), "audit/") ||

@@ -16,7 +16,5 @@ unsigned settings_algorithms(const struct settings *s);
 istr settings_web_ui_scope(const struct settings *s);
 /* Stores the ranges for pods or for Services, and returns their number. */
 unsigned settings_ranges(const struct settings *s, enum setting which, struct ip_range out[2]);
-/* Returns controller_times.terminated_pods_max. */
-uint32_t settings_terminated_pods_max(const struct settings *s);
 /* Returns whether an audit log at this path, relative to the data directory, stays clear of the master's own files. */
 bool settings_log_fits_data_dir(const char *relative);

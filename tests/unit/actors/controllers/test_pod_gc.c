@@ -1,15 +1,24 @@
 /* The collector of finished pods. */
 #include "actors/fixture.h"
 
+#include "base/intern.h"
+#include "proto/settings/setting.h"
+
 #include <inttypes.h>
 
 static const char succeeded[] = "{'phase':'Succeeded'}";
 
+static struct live_settings settings;
+
+static void set_threshold(uint32_t threshold)
+{
+    settings.of[SETTING_TERMINATED_POD_GC_THRESHOLD] = istr_printf("%" PRIu32, threshold);
+}
+
 static struct fixture *open_with_threshold(uint32_t threshold)
 {
-    struct controller_times times = controller_times_default;
-    times.terminated_pods_max = threshold;
-    return fixture_open(&times);
+    set_threshold(threshold);
+    return fixture_open_as(NULL, &(struct system_options){.settings = &settings});
 }
 
 static void add_pod(struct fixture *s, const char *name, const char *status)
@@ -103,13 +112,13 @@ static void a_pass_does_not_read_the_pods_that_stay(void **state)
 static void the_threshold_changes_while_the_controller_runs(void **state)
 {
     (void)state;
-    struct fixture *s = open_with_threshold(UINT32_MAX);
+    struct fixture *s = open_with_threshold(0);
     add_pod(s, "a", succeeded);
     add_pod(s, "b", succeeded);
     assert_left(s, "ab");
-    controllers_set_terminated_pods_max(s->controllers, 1);
+    set_threshold(1);
     assert_left(s, "b");
-    controllers_set_terminated_pods_max(s->controllers, UINT32_MAX);
+    set_threshold(0);
     add_pod(s, "c", succeeded);
     assert_left(s, "bc");
     fixture_close(s);

@@ -18,7 +18,7 @@ static int setup(void **state)
 {
     struct local_cluster *c = local_cluster_new();
     *state = c;
-    c->audit = AUDIT_DEFAULT;
+    c->audit = AUDIT_TOKENS | AUDIT_REFUSED_WRITES | AUDIT_PAST;
     c->master_handlers[MASTER_QUESTION] = serve_question;
     return local_cluster_listen(c, "127.0.0.1:0");
 }

@@ -493,7 +493,8 @@ static void a_refusal_is_recorded_whatever_bytes_it_names(void **state)
 {
     struct local_cluster *c = *state;
     local_create(c, kind_namespace, NULL, "kube-system", doc_empty(), NULL);
-    c->api->access_events = access_events_new(c->api, AUDIT_DEFAULT);
+    c->api->access_events =
+        access_events_new(c->api, AUDIT_TOKENS | AUDIT_REFUSED_WRITES | AUDIT_PAST);
     request_with(c, "GET", PODS,
                  "Authorization: Bearer none\r\nImpersonate-Extra-a%9f%00b: c\r\n"
                  "Impersonate-User: vera\r\n",

@@ -100,7 +100,7 @@ static void audit_words_are_parsed_and_spelled_out(void **state)
 {
     (void)state;
     static const char *const cases[][2] = {
-        {NULL, "tokens,refused-writes,past"},
+        {"past,refused-writes,tokens", "tokens,refused-writes,past"},
         {"none", ""},
         {"shells,tokens", "tokens,shells"},
         {"all",

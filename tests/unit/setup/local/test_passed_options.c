@@ -106,7 +106,7 @@ static void a_threshold_of_zero_keeps_all_finished_pods(void **state)
     *(const char **)options_find(setting_option_rows, STR("audit-policy-file"))->value = NULL;
     assert_true(parse(PASSED_BY_UP, "--terminated-pod-gc-threshold", "few") < 0);
     assert_int_equal(parse(PASSED_BY_UP, "--terminated-pod-gc-threshold", "0"), 0);
-    assert_int_equal(settings_terminated_pods_max(given_settings()), UINT32_MAX);
+    assert_int_equal(settings_number(given_settings(), SETTING_TERMINATED_POD_GC_THRESHOLD), 0);
 }
 
 int main(void)

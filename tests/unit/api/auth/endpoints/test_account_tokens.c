@@ -8,6 +8,8 @@
 #include "api/auth/held_request.h"
 #include "proto/scalar/timefmt.h"
 
+#define ACCOUNT_ISSUER_DEFAULT "https://kubernetes.default.svc.cluster.local"
+
 #define ACCOUNTS          "/api/v1/namespaces/default/serviceaccounts"
 #define BOUND(kind, rest) "boundObjectRef: {apiVersion: v1, kind: " kind ", name: " rest "}"
 #define WEB               "system:serviceaccount:default:web"

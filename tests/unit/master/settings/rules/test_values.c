@@ -153,9 +153,30 @@ static void limits_apply_only_to_changes(void **state)
     assert_int_equal(settings_check_limits(&s, &current, NULL), E_TOOBIG);
 }
 
+/* A value counts as the default if it has the same text, and only setting_help may put that text into the help. */
+static void each_default_is_canonical_and_written_once(void **state)
+{
+    (void)state;
+    for (enum setting which = 0; which < SETTING_COUNT; which++) {
+        const struct setting_row *row = &setting_rows[which];
+        const char *text = setting_default(which);
+        settings_auto struct settings parsed = {0};
+        assert_null(strstr(row->help, "(default"));
+        assert_null(strstr(row->help, "the default)"));
+        if (!*text) continue;
+        assert_int_equal(settings_parse(&parsed, which, str_of(text), row->name, NULL), 0);
+        assert_string_equal(parsed.of[which], text);
+        assert_string_equal(setting_text(NULL, which), text);
+    }
+    mem_auto char *help = setting_help(SETTING_HISTORY_QUERY_MS);
+    assert_string_equal(
+        help, "MS  time for which a history query may search, from 5000 to 600000 (default: 8000)");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_default_is_canonical_and_written_once),
         cmocka_unit_test(defaults_are_canonical_and_valid),
         cmocka_unit_test(spellings_of_one_value_are_equal),
         cmocka_unit_test(whatever_is_accepted_survives_a_document),
