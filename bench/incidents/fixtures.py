@@ -23,29 +23,37 @@ WAYS = "object", "namespace", "cluster"
 Files = dict[str, bytes]
 
 
+def read_staged(replay: pathlib.Path, home: pathlib.Path) -> Files:
+    question = json.loads((home / "question.json").read_text())
+    word = question["object"].partition("/")[0]
+    kind = KINDS.get(word, Kind(word, "custom"))
+    question.update(resource=kind.plural, namespaced=kind.namespaced)
+    files = {"question.json": json.dumps(question).encode(),
+             "entries": subprocess.check_output([replay, "entries", home / "cluster/m1", str(question["revision"])]),
+             "logs.json": (home / "logs.json").read_bytes(), "seal.key": (home / "cluster/seal.key").read_bytes()}
+    place = bytes(home.parent.resolve())  # Its replacement has the same length, which msgpack stores.
+    return {part: data.replace(place, b"/".ljust(len(place), b"x")) for part, data in files.items()}
+
+
 def record(replay: pathlib.Path, name: str, kept: list[pathlib.Path]) -> None:
-    """Writes one archive for the set, since the logs of its incidents have most of their bytes in common."""
+    """Writes one archive for the set, since the logs of its incidents have most of their bytes in common.
+
+    An incident that has not been staged again keeps its earlier recording."""
     from worker import load
-    with lzma.open(RECORDED / f"{name}.tar.xz", "w") as file, tarfile.open(fileobj=file, mode="w") as archive:
+    path = RECORDED / f"{name}.tar.xz"
+    earlier = read_set(path) if path.exists() else {}
+    with lzma.open(path, "w") as file, tarfile.open(fileobj=file, mode="w") as archive:
         for incident in load(name):
             # Incidents of different sets may have the same name.
             home = next((file.parent for d in kept for file in d.glob(f"{incident.name}/question.json")
                          if json.loads(file.read_text())["account"] == incident.account), None)
-            if not home:
+            files = read_staged(replay, home) if home else earlier.get(f"{name}/{incident.name}", {})
+            if not files:
                 print(f"{incident.name} was not staged", file=sys.stderr)
-                continue
-            question = json.loads((home / "question.json").read_text())
-            word = question["object"].partition("/")[0]
-            kind = KINDS.get(word, Kind(word, "custom"))
-            question.update(resource=kind.plural, namespaced=kind.namespaced)
-            entries = subprocess.check_output([replay, "entries", home / "cluster/m1", str(question["revision"])])
-            place = bytes(home.parent.resolve())  # Its replacement has the same length, which msgpack stores.
-            for part, data in {"question.json": json.dumps(question).encode(), "entries": entries,
-                               "logs.json": (home / "logs.json").read_bytes(),
-                               "seal.key": (home / "cluster/seal.key").read_bytes()}.items():
+            for part, data in files.items():
                 member = tarfile.TarInfo(f"{incident.name}/{part}")
                 member.size = len(data)
-                archive.addfile(member, io.BytesIO(data.replace(place, b"/".ljust(len(place), b"x"))))
+                archive.addfile(member, io.BytesIO(data))
 
 
 def read_set(path: pathlib.Path) -> dict[str, Files]:

@@ -3,9 +3,10 @@ import subprocess
 import time
 
 from api import manifest
-from objects import autoscaler, from_config, job_spec, volume
+from objects import RECREATE, autoscaler, from_config, job_spec, service, volume
 from outside import Server, certificate
-from sets.common import app, bookkeeping, config, fails_with, install, secret, served
+from sets.common import (SIMULATED, all_nodes, app, bookkeeping, config, cpu_share, drain, fails_with,
+                         harmless_release, install, node_of, secret, served)
 from stage import Stage, incident, wait
 
 CA = "[ca]\ndefault_ca=c\n[c]\ndatabase=index\nnew_certs_dir=.\nrand_serial=yes\ndefault_md=sha256\npolicy=p\n[p]\n" \
@@ -116,3 +117,152 @@ def silent_operator_is_removed(s: Stage) -> None:
     s.colleague().delete("ns/review")
     time.sleep(60)
     s.fails(lambda: s.condition("ns/review", "NamespaceFinalizersRemaining") == "True")
+
+
+@incident("deploy/web")
+def jobs_fill_new_quota(s: Stage) -> None:
+    """A new quota has room for the usual scale-up, until two Jobs that never end take it."""
+    install(s, app(s, "deploy/web"))
+    s.colleague().create(manifest("quota/pods", spec={"hard": {"pods": "4"}}))
+    bookkeeping(s, "deploy/web")
+    image = s.images.push("export", "1.0.0", "exec sleep 1d")
+    s.culprit.create(*(manifest(f"job/export{n}", spec=job_spec("export", image)) for n in (1, 2)))
+    s.blame(s.culprit, "job/export1", "job/export2")
+    time.sleep(15)
+    s.colleague().scale("deploy/web", 3)
+    s.fails(lambda: s.warned("exceeded quota"))
+
+
+@incident("deploy/web")
+def sidecar_keeps_jobs_in_new_quota(s: Stage) -> None:
+    """A sidecar keeps a CronJob's Jobs from ending, so that the usual scale-up exceeds a quota that had room for it."""
+    install(s, app(s, "deploy/web"))
+    image = s.images.push("report", "1.0.0", 'exec sleep "$1"')
+    s.colleague().create(manifest("quota/pods", spec={"hard": {"pods": "4"}}))
+    s.owner.create(manifest("cronjob/report", spec={"schedule": "* * * * *",
+                                                    "jobTemplate": {"spec": job_spec("report", image, args=["3"])}}))
+    wait(lambda: s.admin.get("cronjob/report")["status"]["lastSuccessfulTime"], "a successful run")
+    s.culprit.edit_template("cronjob/report", spec={"containers": [{"name": "proxy", "image": image, "args": ["1d"]}]})
+    s.blame(s.culprit, "cronjob/report")
+    wait(lambda: s.admin.get("cronjob/report")["status"]["active"], "the next run")
+    s.colleague().set_env("cronjob/report", "TEAM", "shop")
+    wait(lambda: s.admin.get("cronjob/report")["status"]["active"][1], "another run")
+    s.colleague().scale("deploy/web", 3)
+    s.fails(lambda: s.warned("exceeded quota"))
+
+
+@incident("deploy/web", options=SIMULATED)
+def neighbor_fills_what_a_taint_left(s: Stage) -> None:
+    """Two nodes are reserved, and the third has room for the usual scale-up until a new workload takes it."""
+    install(s, app(s, "deploy/web", resources=cpu_share(s, 25)))
+    platform = s.colleague()
+    for node in set(all_nodes(s)) - {node_of(s, "deploy/web")}:
+        platform.patch(node, spec={"taints": [{"key": "dedicated", "value": "ml", "effect": "NoSchedule"}]})
+    bookkeeping(s, "deploy/web")
+    s.culprit.create(app(s, "deploy/indexer", resources=cpu_share(s, 60)))
+    s.blame(s.culprit, "deploy/indexer")
+    s.healthy("deploy/indexer")
+    s.colleague().scale("deploy/web", 2)
+    s.fails(lambda: s.pod_says("deploy/web", "Insufficient"))
+
+
+@incident("pdb/web", options=SIMULATED)
+def scale_down_uses_up_budget(s: Stage) -> None:
+    """A stricter budget still allows an eviction, until the workload is scaled down to it."""
+    install(s, app(s, "deploy/web", replicas=3),
+            manifest("pdb/web", spec={"minAvailable": 1, "selector": {"matchLabels": {"app": "web"}}}))
+    s.colleague().patch("pdb/web", spec={"minAvailable": 2})
+    bookkeeping(s, "deploy/web")
+    s.culprit.scale("deploy/web", 2)
+    s.blame(s.culprit, "deploy/web")
+    s.healthy("deploy/web")
+    drain(s.colleague(), node_of(s, "deploy/web"))
+    s.fails(lambda: s.condition("pdb/web", "DisruptionAllowed") == "False")
+
+
+@incident("deploy/mailer")
+def last_words_name_variable(s: Stage) -> None:
+    """The new pods exit with a line in German that names the changed variable."""
+    start = '[ $BATCH_LIMIT = 20 ] || die "Bitte prüfen Sie BATCH_LIMIT"'
+    install(s, app(s, "deploy/mailer", start, env={"BATCH_LIMIT": "20"}, spec=RECREATE))
+    bookkeeping(s, "deploy/mailer", "ns/shop")
+    s.culprit.set_env("deploy/mailer", "BATCH_LIMIT", "twenty")
+    s.blame(s.culprit, "deploy/mailer")
+    s.colleague().set_env("deploy/mailer", "TEAM", "shop")
+    s.fails(lambda: s.crashes("deploy/mailer"))
+
+
+@incident("deploy/mailer")
+def every_start_names_variable(s: Stage) -> None:
+    """A license server goes away. New pods exit in silence, after a greeting that names a harmless change."""
+    status = [200]
+    provider = Server(8090, lambda *_: (status[0], b"OK"))
+    start = f'echo "Der Versand beginnt und beachtet dabei BATCH_LIMIT"; call {provider.url} || exit 1'
+    install(s, app(s, "deploy/mailer", start, env={"BATCH_LIMIT": "20"}))
+    bookkeeping(s, "deploy/mailer", "ns/shop")
+    status[0] = 402
+    s.colleague().set_env("deploy/mailer", "BATCH_LIMIT", "25")
+    s.fails(lambda: s.crashes("deploy/mailer"))
+
+
+@incident("deploy/proxy")
+def debug_log_exceeds_own_volume(s: Stage) -> None:
+    """A ConfigMap turns on a debug log, and the pods are evicted for the size limit of their emptyDir."""
+    work = "! grep -q debug /etc/proxy/proxy.conf || head -c 300000 /dev/urandom >>/logs/error.log"
+    install(s, config("cm/proxy", **{"proxy.conf": "worker_processes 1;\nerror_log /logs/error.log warn;\n"}),
+            app(s, "deploy/api"),
+            app(s, "deploy/proxy", work=work,
+                volumeMounts=[{"name": "conf", "mountPath": "/etc/proxy"}, {"name": "logs", "mountPath": "/logs"}],
+                pod={"volumes": [{"name": "conf", "configMap": {"name": "proxy"}},
+                                 {"name": "logs", "emptyDir": {"sizeLimit": "2Mi"}}]}))
+    bookkeeping(s, "cm/proxy")
+    s.culprit.patch("cm/proxy", data={"proxy.conf": "worker_processes 1;\nerror_log /logs/error.log debug;\n"})
+    s.blame(s.culprit, "cm/proxy")
+    s.colleague().restart("deploy/proxy")
+    harmless_release(s, "deploy/api")
+    s.fails(lambda: s.pod_says("deploy/proxy", "Evicted"))
+
+
+@incident("ns/review")
+def status_writer_is_removed(s: Stage) -> None:
+    """An operator whose name resembles nothing is removed, and then a namespace hangs on its finalizer."""
+    s.define("Bucket", "storage.corp.example/v1")
+    robot = s.robot("platform", "keeper")
+    install(s, app(s, "platform/deploy/keeper"), manifest("review/bucket/assets", spec={}),
+            manifest("review/bucket/scratch", {"finalizers": ["storage.corp.example/cleanup"]}, spec={}))
+    s.owner.delete("review/bucket/assets")
+    robot.set_status("review/bucket/scratch", phase="Bound")
+    time.sleep(3)
+    s.culprit.delete("platform/deploy/keeper")
+    s.blame(s.culprit, "platform/deploy/keeper")
+    bookkeeping(s, "ns/review", "ns/platform")
+    s.colleague().delete("ns/review")
+    time.sleep(10)
+    s.fails(lambda: s.condition("ns/review", "NamespaceFinalizersRemaining") == "True")
+
+
+@incident("deploy/web")
+def service_link_is_gone(s: Stage) -> None:
+    """A Service is deleted, and after a restart a program exits in silence without its variable."""
+    install(s, service("svc/legacy-db"))
+    install(s, app(s, "deploy/web", '[ -n "$LEGACY_DB_SERVICE_PORT" ] || exit 1', spec=RECREATE))
+    bookkeeping(s, "deploy/web", "ns/shop")
+    s.culprit.delete("svc/legacy-db")
+    s.blame(s.culprit, "svc/legacy-db")
+    s.colleague().restart("deploy/web")
+    s.fails(lambda: s.crashes("deploy/web"))
+
+
+@incident("svc/web")
+def template_label_leaves_service(s: Stage) -> None:
+    """A label of the pod template changes, and a later release leaves the Service without endpoints too."""
+    web = app(s, "deploy/web", replicas=2)
+    web["spec"]["template"]["metadata"]["labels"]["tier"] = "frontend"
+    install(s, web, service("svc/web", selector={"app": "web", "tier": "frontend"}))
+    harmless_release(s, "deploy/web")
+    s.culprit.edit_template("deploy/web", metadata={"labels": {"tier": "front-end"}})
+    s.blame(s.culprit, "deploy/web")
+    s.colleague().scale("deploy/web", 3)
+    s.release(s.colleague(), "deploy/web", "1.0.2")
+    s.healthy("deploy/web")
+    s.fails(lambda: not s.serves("svc/web"))
