@@ -121,7 +121,7 @@ void follow_controller(struct analysis *a, bool is_silent);
 /* Adds suspects that act through the node of the failing pod, with changes after the revision `since`. */
 void follow_node(struct analysis *a, struct pod_run good, uint64_t since);
 
-/* --- experiments (candidates.c, experiment.c and fork.c) --- */
+/* --- experiments (candidates.c, experiment.c, hindsight.c and fork.c) --- */
 
 /* Undoes each change since `good` in a fork. Returns whether that found changes without which the symptom is gone. */
 bool experiment_run(struct analysis *a, uint64_t good);
@@ -137,6 +137,8 @@ struct fork_plan {
     bool replaces_pods;
     bool
         restarts; /* The subject's template is rolled out again, as it is when a change of it is undone. */
+    /* Unless it is NULL, this version of the subject takes the place of the one at the revision. */
+    const struct object *demand;
     enum symptom_reason reason;
     struct object_change *const *undone;
     size_t undone_count;

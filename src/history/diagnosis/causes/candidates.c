@@ -1,6 +1,7 @@
 /* Chooses the changes that are worth a fork. */
 #include "history/diagnosis/causes/experiment.h"
 
+#include "actors/controllers/common/pods.h"
 #include "kube/selector/affinity.h"
 #include "proto/object/pod_resources.h"
 
@@ -30,17 +31,38 @@ double added_requests(const struct experiment *e, const struct object_change *c)
     return totals[1] - totals[0];
 }
 
-/* Returns whether Jobs of a CronJob completed before the change, and one after it has run for much longer. */
-static bool makes_jobs_linger(const struct experiment *e, const struct object_change *c)
+/* Returns the oldest pod of a CronJob that was active at the onset, and for far longer than the last completed one
+ * took, or NULL. */
+static const struct object *first_lingering_pod(const struct experiment *e,
+                                                struct timeline *cron_job, struct pod_run done)
+{
+    const struct symptom *s = e->analysis->symptom;
+    const struct object *first = NULL;
+    if (!done.worked) return NULL;
+    int64_t usual_ms = done.ready.ms + done.ms - done.pod->id->created_s * SECOND_MS;
+    for (struct timeline *t = cron_job->first_pod; t; t = t->next_pod) {
+        const struct object *pod = timeline_at(e->window, t, s->from.revision);
+        if (!pod || !pod_is_active(pod) || !pod->node) continue;
+        const struct object *last = timeline_at(e->window, t, e->window->end.revision);
+        int64_t active_until_ms = last && pod_is_active(last) ? e->window->end.ms : s->from.ms;
+        if (active_until_ms - pod->id->created_s * SECOND_MS <= 2 * usual_ms + BRIEF_MS) continue;
+        if (!first || pod->id->created_revision < first->id->created_revision) first = pod;
+    }
+    return first;
+}
+
+/* A fork without any change of a CronJob also lacks its Jobs, so only a change that explains them is tried. */
+static bool cron_job_can_matter(const struct experiment *e, const struct object_change *c)
 {
     struct window *w = e->window;
     struct pod_run done = workload_last_run(w, c->of, e->analysis->symptom->from);
-    if (!done.worked || done.started > c->event->revision) return false;
-    for (struct timeline *t = c->of->first_pod; t; t = t->next_pod) {
-        struct pod_run run = pod_last_run(w, t, NULL, w->end);
-        if (run.started > c->event->revision && run.ms > 2 * done.ms + BRIEF_MS) return true;
-    }
-    return false;
+    if (!c->before) return !workload_record(w, c->of)->last.worked;
+    if (!change_touches(w, c, "spec")) return false;
+    const struct object *lingering = first_lingering_pod(e, c->of, done);
+    if (lingering)
+        return c->event->revision > done.pod->id->created_revision &&
+               c->event->revision < lingering->id->created_revision;
+    return added_requests(e, c) > 0 || change_touches(w, c, SCHEDULING_FIELDS);
 }
 
 static bool is_rejected_by_policy(const struct experiment *e)
@@ -90,11 +112,7 @@ static bool workload_can_matter(const struct experiment *e, struct object_change
     if (t->kind == kind_pod && !unless_deleted(c->after) && timeline_workload(w, t) != t)
         return false;
     if (!is_own && !workload_may_interfere(e, c)) return false;
-    if (!is_own && t->kind == kind_cronjob) {
-        if (!c->before && workload_record(w, t)->last.worked) return false;
-        if (!change_touches(w, c, "spec")) return false;
-        if (makes_jobs_linger(e, c)) return true;
-    }
+    if (!is_own && t->kind == kind_cronjob) return cron_job_can_matter(e, c);
     /* Admission and the node may object to any field of the subject's own pods. */
     bool any_field = is_own && !reason_has(s->reason, TRAIT_UNPLACED);
     return added_requests(e, c) > 0 ||
@@ -113,13 +131,20 @@ static bool can_matter(const struct experiment *e, struct object_change *c)
     return is_own ? change_touches(e->window, c, NULL) : object_can_matter(e, c);
 }
 
+/* Returns whether a change from before the last good pod can have left too little for a further one. A volume may
+ * have been taken away, and the Jobs of a CronJob may have stopped ending. */
+static bool outlives_good_pod(const struct experiment *e, const struct object_change *c)
+{
+    const struct kind *kind = c->of->kind;
+    if (e->plan.reason == SYMPTOM_CLAIM) return c->before && !kind_has_pods(kind);
+    return kind == kind_cronjob && c->before;
+}
+
 static void add_candidate(struct experiment *e, struct object_change *c, uint64_t good, size_t most)
 {
     if (!c || e->count >= most) return;
     if (c->event->revision <= good || c->event->revision > e->newest) return;
-    /* A search that goes further back looks only for something that was taken away. */
-    bool goes_further_back = e->newest != e->plan.revision;
-    if (goes_further_back && (!c->before || kind_has_pods(c->of->kind))) return;
+    if (e->newest != e->plan.revision && !outlives_good_pod(e, c)) return;
     for (size_t i = 0; i < e->count; i++)
         if (e->suspects[i] == c) return;
     if (can_matter(e, c) && origin_of(e->window, c->event)) e->suspects[e->count++] = c;
@@ -157,6 +182,16 @@ static bool is_in_pass(const struct experiment *e, const struct user_change *u,
            !window_is_late(e->window, RESERVE_MS) && shares_nodes(e, u->of);
 }
 
+/* A window lists the creation of a healthy object only in `all_changes`. It counts if its pods still take up room. */
+static bool may_hold_room(const struct experiment *e, const struct user_change *u)
+{
+    const struct timeline *t = u->of;
+    if (u->event->event.type != EVENT_CREATED || !screened_is_deferred(t->screened)) return true;
+    bool lacks_room = e->plan.reason == SYMPTOM_FULL || e->plan.reason == SYMPTOM_QUOTA;
+    return lacks_room && kind_has_pods(t->kind) && object_wanted_pods(t->present) &&
+           !status_condition_is_true(t->present->status, "Complete");
+}
+
 /* The number of experiments is limited, so the subject's own changes come first, and the others in passes. */
 void collect_candidates(struct experiment *e, uint64_t good)
 {
@@ -173,7 +208,8 @@ void collect_candidates(struct experiment *e, uint64_t good)
                           SUSPECTS_MAX / 2);
     /* Later changes are only tried together with others, which needs a time at which the subject worked. */
     for (enum candidate_pass pass = 0; pass < (good ? PASS_COUNT : PASS_AFTER_ONSET); pass++)
-        analysis_each_change(u, a, good)
-            if (e->count < SUSPECTS_MAX && is_in_pass(e, u, pass))
+        for (const struct user_change *u = w->all_changes; u->event && u->event->revision > good;
+             u++)
+            if (e->count < SUSPECTS_MAX && may_hold_room(e, u) && is_in_pass(e, u, pass))
                 add_candidate(e, timeline_change(w, u->of, u->event->revision), good, SUSPECTS_MAX);
 }

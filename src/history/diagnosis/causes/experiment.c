@@ -76,21 +76,6 @@ static bool is_consumer(const struct experiment *e, const struct object_change *
                      object_wanted_pods(c->after) >= object_wanted_pods(c->before);
 }
 
-static void add_result(struct experiment *e, size_t i, const char *undone, const char *recovery,
-                       struct suspect s)
-{
-    bool would_fail = failure_beyond_forks(e->analysis);
-    s.why = window_printf(e->window, "in a fork without %s, %s %s again%s", undone,
-                          timeline_title(e->window, e->plan.subject), recovery,
-                          would_fail ? ", but only because its containers do not fail there" : "");
-    if (!(s.facts & FACTS_OF_CONNECTION))
-        s.facts |= is_consumer(e, e->suspects[i]) ? FACT_CONSUMER
-                   : would_fail                   ? FACT_NEEDED
-                                                  : FACT_PROVEN;
-    timelines_add(&s.via, e->plan.subject);
-    suspect_add(e->analysis, e->suspects[i], s);
-}
-
 /* Few of the workloads in other namespaces are to blame, and a fork with all pods is expensive. So their changes are
  * undone in groups. Returns the bits of the suspects whose group made no difference. */
 static uint64_t clear_competitors(struct experiment *e, bool has_worked)
@@ -112,56 +97,143 @@ static uint64_t clear_competitors(struct experiment *e, bool has_worked)
     return cleared;
 }
 
-/* Returns whether another change that also explains the symptom makes this one a bystander. A rule is one if the
- * subject worked under it until someone else's edit, and a workload if another one took several times as much space. */
-static bool is_outweighed(const struct experiment *e, const struct object_change *c,
-                          const struct object_change *other)
+/* The outcome of a series of forks. A suspect's recovery is NULL unless the subject recovers without it. */
+struct results {
+    const char *recoveries[SUSPECTS_MAX];
+    const char *undone; /* The words for what each of these forks lacked. */
+    bool has_worked;
+};
+
+static bool is_ordinary_scaling(struct window *w, const struct object_change *c)
 {
-    if (events_have_same_user(c->event, other->event)) return false;
-    if (kind_has_pods(c->of->kind))
-        return kind_has_pods(other->of->kind) && added_requests(e, c) > 0 &&
-               added_requests(e, other) >= DWARFS * added_requests(e, c);
-    bool is_routine = kind_has_pods(other->of->kind) &&
-                      change_touches(e->window, other, "replicas") && !is_large_scale_up(other);
-    return !c->before && other->before && !is_routine &&
-           other->event->revision > c->event->revision;
+    return kind_has_pods(c->of->kind) && c->before && change_touches(w, c, "replicas") &&
+           !is_large_scale_up(c);
+}
+
+/* Returns whether someone else's change, without which the subject recovers too, passes this test. */
+typedef bool rival_fn(const struct experiment *e, const struct object_change *c,
+                      const struct object_change *rival);
+static bool has_rival(const struct experiment *e, const struct results *r,
+                      const struct object_change *c, rival_fn *test)
+{
+    for (size_t i = 0; i < e->count; i++)
+        if (r->recoveries[i] && !events_have_same_user(c->event, e->suspects[i]->event) &&
+            test(e, c, e->suspects[i]))
+            return true;
+    return false;
+}
+
+static bool takes_far_more(const struct experiment *e, const struct object_change *c,
+                           const struct object_change *rival)
+{
+    return kind_has_pods(rival->of->kind) && added_requests(e, c) > 0 &&
+           added_requests(e, rival) >= DWARFS * added_requests(e, c);
+}
+
+static bool is_later_edit(const struct experiment *e, const struct object_change *c,
+                          const struct object_change *rival)
+{
+    return rival->event->revision > c->event->revision && rival->before &&
+           !is_ordinary_scaling(e->window, rival);
+}
+
+static bool takes_room_later(const struct experiment *e, const struct object_change *c,
+                             const struct object_change *rival)
+{
+    return rival->event->revision > c->event->revision && kind_has_pods(rival->of->kind) &&
+           !scales_subject(e, rival);
+}
+
+/* Returns whether another rule or node was changed later, so that the two together leave no room. */
+static bool is_one_of_several(const struct experiment *e, const struct results *r,
+                              const struct object_change *c)
+{
+    for (size_t i = 0; i < e->count; i++)
+        if (r->recoveries[i] && !kind_has_pods(e->suspects[i]->of->kind) &&
+            e->suspects[i]->event->revision > c->event->revision)
+            return true;
+    return false;
+}
+
+/* These return the facts about a change without which the subject recovers, or 0 if that proves it to be the cause. */
+static fact_set workload_facts(const struct experiment *e, const struct results *r,
+                               const struct object_change *c)
+{
+    if (has_rival(e, r, c, takes_far_more)) return FACT_INPUT | FACT_CLEARED;
+    /* An ordinary scale-up is the cause only if nothing else is. */
+    if (scales_subject(e, c)) return is_large_scale_up(c) ? FACT_CONSUMER : FACT_INPUT;
+    bool is_old_neighbor = !r->has_worked && !c->before;
+    if (!is_consumer(e, c)) return is_old_neighbor ? FACT_INPUT : 0;
+    /* Another workload may use what is free. It stands out only if it has just taken it, or its Jobs do not end. */
+    bool stands_out = c->of->kind == kind_cronjob ||
+                      e->analysis->symptom->from.ms - c->event->time_ms <= MOUNT_MS;
+    return (is_old_neighbor ? FACT_INPUT : FACT_CONSUMER) | (stands_out ? 0 : FACT_POSSIBLE);
+}
+
+static fact_set rule_facts(const struct experiment *e, const struct results *r,
+                           const struct object_change *c)
+{
+    /* The subject worked under a new rule until someone else's edit. */
+    if (!c->before && has_rival(e, r, c, is_later_edit)) return FACT_INPUT | FACT_CLEARED;
+    /* A rule that is older than an object that never worked is no more the cause than that object's creation. */
+    fact_set if_guilty = !r->has_worked && !c->before ? FACT_INPUT : 0;
+    switch (hindsight_of(e, c)) {
+    case HINDSIGHT_HAD_ROOM:
+        if (has_rival(e, r, c, takes_room_later)) return FACT_INPUT | FACT_CLEARED;
+        return c->before && is_one_of_several(e, r, c) ? FACT_NEEDED : FACT_RELATED | FACT_LATE;
+    case HINDSIGHT_TOO_TIGHT:
+        if (has_rival(e, r, c, is_later_edit)) return FACT_INPUT | FACT_CLEARED;
+        /* Undoing an edit shows that the earlier limit was enough, whereas no limit at all always is. */
+        return c->before ? if_guilty : FACT_INPUT | FACT_POSSIBLE;
+    case HINDSIGHT_UNKNOWN:
+        return if_guilty ? if_guilty : FACT_NEEDED;
+    case HINDSIGHT_FAILED:
+        break;
+    }
+    return if_guilty;
+}
+
+static void add_result(struct experiment *e, const struct results *r, size_t i, const void *group)
+{
+    struct window *w = e->window;
+    struct object_change *c = e->suspects[i];
+    bool would_fail = failure_beyond_forks(e->analysis);
+    struct suspect s = {.group = group, .via = {{e->plan.subject}, 1}};
+    s.facts = kind_has_pods(c->of->kind) ? workload_facts(e, r, c) : rule_facts(e, r, c);
+    if (!s.facts) s.facts = would_fail ? FACT_NEEDED : FACT_PROVEN;
+    s.why = window_printf(w, "in a fork without %s, %s %s again%s", r->undone,
+                          timeline_title(w, e->plan.subject), r->recoveries[i],
+                          would_fail ? ", but only because its containers do not fail there" : "");
+    if (s.facts & FACT_LATE)
+        e->analysis->verdict.explanation = "it still had room after the last change of its limits, "
+                                           "and found no change that has taken that room since";
+    suspect_add(e->analysis, c, s);
 }
 
 /* Returns whether any single change before the onset is enough to explain the symptom. */
 static bool try_each(struct experiment *e, bool has_worked)
 {
-    const char *recoveries[SUSPECTS_MAX];
+    struct results r = {.undone = "this change", .has_worked = has_worked};
     struct timelines found = {0};
     bool of_workloads = false;
     uint64_t cleared = clear_competitors(e, has_worked);
     for (size_t i = 0; i < e->count; i++) {
         const struct object_change *c = e->suspects[i];
+        if (c->event->revision > e->analysis->onset || cleared >> i & 1) continue;
         /* Undoing the creation of an object also undoes the later change that has already been found. */
-        bool counts = c->event->revision <= e->analysis->onset && !(cleared >> i & 1) &&
-                      (c->before || !timelines_have(&found, c->of));
-        recoveries[i] = counts ? try_without(e, UINT64_C(1) << i) : NULL;
-        if (recoveries[i]) timelines_add(&found, c->of);
-        of_workloads |= recoveries[i] && kind_has_pods(c->of->kind) && !scales_subject(e, c);
+        if (!c->before && timelines_have(&found, c->of)) continue;
+        r.recoveries[i] = try_without(e, UINT64_C(1) << i);
+        if (!r.recoveries[i]) continue;
+        timelines_add(&found, c->of);
+        of_workloads |= kind_has_pods(c->of->kind) && !scales_subject(e, c);
     }
     /* A suspect that was not tried for lack of time might have been as good. */
     if (window_is_late(e->window, RESERVE_MS)) return false;
-    for (size_t i = 0; i < e->count; i++) {
-        const struct object_change *c = e->suspects[i];
-        /* An ordinary scale-up is the cause only if nothing else is. A rule that is older than an object that never
-         * worked is no more the cause than that object's creation. Changes of nodes and rules that are each necessary
-         * act together, whereas any workload might have been the one to make space. */
-        bool scales = scales_subject(e, c);
-        struct suspect s = {.group = has_worked && !of_workloads && !scales ? e->analysis : NULL};
-        if ((scales && !is_large_scale_up(c)) || (!has_worked && !c->before)) s.facts = FACT_INPUT;
-        /* Another workload may use what is free. It stands out only if it has just taken it. */
-        bool competes = !scales && is_consumer(e, c) && c->of->kind != kind_cronjob;
-        if (competes && e->analysis->symptom->from.ms - c->event->time_ms > MOUNT_MS)
-            s.facts |= FACT_POSSIBLE;
-        for (size_t k = 0; recoveries[i] && k < e->count; k++)
-            if (recoveries[k] && is_outweighed(e, c, e->suspects[k]))
-                s.facts = FACT_INPUT | FACT_CLEARED;
-        if (recoveries[i]) add_result(e, i, "this change", recoveries[i], s);
-    }
+    /* Changes of nodes and rules that are each necessary act together, whereas any workload might have been the one to
+     * make space. */
+    const void *group = has_worked && !of_workloads ? e->analysis : NULL;
+    for (size_t i = 0; i < e->count; i++)
+        if (r.recoveries[i]) add_result(e, &r, i, scales_subject(e, e->suspects[i]) ? NULL : group);
     return found.count;
 }
 
@@ -179,11 +251,36 @@ static bool try_together(struct experiment *e)
         recovery = without_fewer;
     }
     if (!precedes || window_is_late(e->window, RESERVE_MS)) return false;
-    for (size_t i = 0; i < e->count; i++)
+    /* Each of these changes is enough to cause the symptom, so none is a rival that could clear another. */
+    for (size_t i = 0; i < e->count; i++) {
+        struct results r = {.undone = bits & (bits - 1) ? "these changes" : "this change",
+                            .has_worked = true};
+        r.recoveries[i] = recovery;
         if (bits >> i & 1)
-            add_result(
-                e, i, bits & (bits - 1) ? "these changes" : "this change", recovery,
-                (struct suspect){.group = is_consumer(e, e->suspects[i]) ? NULL : e->analysis});
+            add_result(e, &r, i, is_consumer(e, e->suspects[i]) ? NULL : e->analysis);
+    }
+    return true;
+}
+
+/* An ordinary scale-up may need something that was taken away, or room that was taken, before the last pod started. */
+static void look_behind_scale_up(struct experiment *e, uint64_t good)
+{
+    const struct verdict *v = &e->analysis->verdict;
+    if (!good || v->count != 1 || v->suspects[0].facts != FACT_INPUT) return;
+    e->newest = good;
+    collect_candidates(e, 0);
+    try_each(e, true);
+}
+
+static bool try_at_revision(struct experiment *e, uint64_t revision, uint64_t good)
+{
+    e->newest = e->plan.revision = revision;
+    memset(e->controls, 0, sizeof e->controls);
+    collect_candidates(e, good);
+    /* A symptom that the fork does not reproduce is not the control plane's decision. */
+    if (!e->count || !control_has_symptom(e, e->plan)) return false;
+    if (!try_each(e, good) && !(good && try_together(e))) return false;
+    look_behind_scale_up(e, good);
     return true;
 }
 
@@ -191,32 +288,17 @@ bool experiment_run(struct analysis *a, uint64_t good)
 {
     struct window *w = a->window;
     const struct symptom *s = a->symptom;
-    struct experiment e = {a, w,
-                           .plan = {.subject = s->subject, .endpoints = s->ready ? s->wanted : 1}};
-    e.plan.reason = s->reason;
+    struct experiment e = {a, w, .plan = {.subject = s->subject, .reason = s->reason}};
+    e.plan.endpoints = s->ready ? s->wanted : 1;
     e.plan.with_all_pods = reason_has(s->reason, TRAIT_CONTESTED);
     if (s->subject->kind == kind_cronjob)
         e.plan.subject = s->pod ? timeline_owner(w, s->source) : s->source;
     if (e.plan.with_all_pods || text_has(s->message, "Policy")) window_load(w, ALL_NAMESPACES);
     w->too_short |= good && good < w->first_revision;
     /* The present shows all that stands in the way of a recovery. The onset is free of later attempts at a repair. */
-    for (int at_onset = s->to.revision != 0; at_onset < 2 && e.plan.subject; at_onset++) {
-        e.newest = e.plan.revision = at_onset ? a->onset : w->end.revision;
-        memset(e.controls, 0, sizeof e.controls);
-        collect_candidates(&e, good);
-        /* A symptom that the fork does not reproduce is not the control plane's decision. */
-        if (!e.count || !control_has_symptom(&e, e.plan) ||
-            !(try_each(&e, good) || (good && try_together(&e))))
-            continue;
-        /* A scale-up may need something, such as another volume, that was taken away before the last pod started. */
-        if (good && s->reason == SYMPTOM_CLAIM && a->verdict.count == 1 &&
-            a->verdict.suspects[0].facts == FACT_INPUT) {
-            e.newest = good;
-            collect_candidates(&e, 0);
-            try_each(&e, true);
-        }
+    if (e.plan.subject && !s->to.revision && try_at_revision(&e, w->end.revision, good))
         return true;
-    }
+    if (e.plan.subject && try_at_revision(&e, a->onset, good)) return true;
     a->verdict.checked[CHECK_CONTROL_PLANE] = !e.count;
     a->verdict.unfinished |= e.count == SUSPECTS_MAX;
     if (e.count && e.count < SUSPECTS_MAX && symptom_is_of_pods(s))

@@ -22,3 +22,12 @@ struct experiment {
 void collect_candidates(struct experiment *e, uint64_t good);
 /* Returns how much more a workload requests after the change, of the resource that the symptom's message names. */
 double added_requests(const struct experiment *e, const struct object_change *c);
+
+/* How the subject would have fared right after a change. */
+enum hindsight {
+    HINDSIGHT_UNKNOWN,
+    HINDSIGHT_FAILED, /* It would have failed in the same way as soon as its pods were replaced. */
+    HINDSIGHT_TOO_TIGHT, /* It would have worked as it was then, but not as it is now. */
+    HINDSIGHT_HAD_ROOM,  /* It would have worked even as it is now. */
+};
+enum hindsight hindsight_of(const struct experiment *e, const struct object_change *c);

@@ -148,7 +148,10 @@ static void copy_state(struct fork *f)
         if (f->namespaces.items[i]->ns.n)
             window_load_state(w, f->namespaces.items[i]->ns, f->plan->revision);
     if (f->plan->with_all_pods) window_load_state(w, ALL_NAMESPACES, f->plan->revision);
+    const struct object *demand = f->plan->demand;
+    if (demand) put_copy(f, demand, object_root(demand), true);
     for (struct timeline *t = w->all; t; t = t->next) {
+        if (demand && t == subject) continue;
         const struct object *o = is_copied(f, t) ? version_to_copy(f, t) : NULL;
         if (!o || (t->kind == kind_pod && !pod_is_active(o))) continue;
         /* The subject's failing pods are left out, so that their replacements go through admission. */
