@@ -54,15 +54,15 @@ class Handler(http.server.BaseHTTPRequestHandler):
         query = dict(urllib.parse.parse_qsl(text))
         if pod := LOG_PATH.fullmatch(path):
             self.send_log(f"{pod[1]}/{pod[2]}/{query.get('container')}/{query.get('previous', 'false')}",
-                          int(query.get("tailLines", 0)))
+                          int(query.get("tailLines", 0)), int(query.get("limitBytes", 1 << 30)))
         elif path.endswith("/what-broke") and "until" not in query:
             self.forward(f"{path}?until={self.server.until}&{text}".rstrip("&"))
         else:
             self.forward(self.path)
 
-    def send_log(self, key: str, lines: int) -> None:
+    def send_log(self, key: str, lines: int, size: int) -> None:
         if key in self.server.logs:
-            self.reply(200, "text/plain", "".join(self.server.logs[key].splitlines(True)[-lines:]).encode())
+            self.reply(200, "text/plain", "".join(self.server.logs[key].splitlines(True)[-lines:]).encode()[:size])
         else:
             self.reply(404, "text/plain", b"this log was not saved")
 

@@ -183,9 +183,8 @@ int __wrap_session_fetch(struct session *s, const struct session_call *call,
                          struct session_answer *out, struct error *e)
 {
     const char *path = call->path;
-    uint64_t lines = 0;
     (void)s, (void)e;
-    if (!str_to_u64(text_between(path, "tailLines=", '&'), &lines)) {
+    if (!strstr(path, "/log?")) {
         diagnose(call->headers, &out->packed);
         return 0;
     }
@@ -196,9 +195,12 @@ int __wrap_session_fetch(struct session *s, const struct session_call *call,
                    strstr(path, "previous=true") ? "true" : "false");
     struct mp log = mp_get(mp_read_buf(&incident.logs), key);
     if (log.type != MP_STR) return E_NOTFOUND;
+    uint64_t lines, bytes;
+    if (!str_to_u64(text_between(path, "tailLines=", '&'), &lines)) lines = UINT64_MAX;
+    if (!str_to_u64(text_between(path, "limitBytes=", '&'), &bytes)) bytes = UINT64_MAX;
     size_t at = log.s.n;
     while (at && (at == log.s.n || log.s.p[at - 1] != '\n' || --lines)) at--;
-    buf_append(&out->text, log.s.p + at, log.s.n - at);
+    buf_append(&out->text, log.s.p + at, log.s.n - at < bytes ? log.s.n - at : bytes);
     return 0;
 }
 

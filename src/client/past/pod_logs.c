@@ -21,6 +21,7 @@ enum {
     ONE_LOG_MS = 1500,
     LOG_BYTES = 1024 * 1024,
     TAIL_LINES = 100,
+    START_BYTES = 3000,
     PODS_TRIED = 3,
     /* A request header carries at most EVIDENCE_BYTES of each log to the diagnosis. If a proxy rejects a header of
      * that size, the request is repeated with SMALL_EVIDENCE_BYTES of each log. */
@@ -56,8 +57,10 @@ void pod_logs_last_lines(struct str log, struct record_list *out)
         add_log_line(last[i % POD_LOG_LINES], out);
 }
 
-static void read_pod_log(const struct log_reader *r, struct mp symptom, struct mp pod,
-                         bool previous, struct buf *log)
+enum log_part { LOG_END, LOG_END_OF_PREVIOUS, LOG_START };
+
+static void read_pod_log(const struct log_reader *r, struct mp symptom, struct str pod,
+                         struct str container, enum log_part part, struct buf *log)
 {
     buf_auto struct buf path = BUF_INIT;
     session_answer_auto struct session_answer answer = {0};
@@ -66,10 +69,13 @@ static void read_pod_log(const struct log_reader *r, struct mp symptom, struct m
     buf_puts(&path, "/api/v1/namespaces/");
     http_put_escaped(mp_str(mp_get(symptom, "namespace")), "", &path);
     buf_puts(&path, "/pods/");
-    http_put_escaped(mp_str(mp_get(pod, "name")), "", &path);
-    buf_printf(&path, "/log?tailLines=%d&limitBytes=%d%s&container=", TAIL_LINES, LOG_BYTES,
-               previous ? "&previous=true" : "");
-    http_put_escaped(mp_str(mp_get(pod, "container")), "", &path);
+    http_put_escaped(pod, "", &path);
+    if (part == LOG_START)
+        buf_printf(&path, "/log?limitBytes=%d", START_BYTES);
+    else
+        buf_printf(&path, "/log?tailLines=%d&limitBytes=%d", TAIL_LINES, LOG_BYTES);
+    buf_puts(&path, part == LOG_END_OF_PREVIOUS ? "&previous=true&container=" : "&container=");
+    http_put_escaped(container, "", &path);
     const struct session_call call = {
         .is_text = true,
         .once = true,
@@ -88,11 +94,13 @@ static struct mp read_symptom_log(const struct log_reader *r, struct mp symptom,
 {
     struct mp_iter it = mp_items(mp_get(symptom, "pods"));
     for (int tried = 0; tried < PODS_TRIED && mp_iter_next(&it); tried++) {
-        if (!mp_str(mp_get(it.value, "container")).n) continue;
+        struct str name = mp_str(mp_get(it.value, "name")),
+                   container = mp_str(mp_get(it.value, "container"));
+        if (!container.n) continue;
         if (mp_bool(mp_get(it.value, "previous"), false))
-            read_pod_log(r, symptom, it.value, true, log);
+            read_pod_log(r, symptom, name, container, LOG_END_OF_PREVIOUS, log);
         if (!log->len && mp_get(symptom, "to").type != MP_MAP)
-            read_pod_log(r, symptom, it.value, false, log);
+            read_pod_log(r, symptom, name, container, LOG_END, log);
         if (log->len) return it.value;
     }
     return (struct mp){0};
@@ -136,10 +144,10 @@ void pod_logs_add(struct session *s, uint64_t started_ms, struct buf *answer)
     *answer = edited;
 }
 
-static void add_to_header(struct mp symptom, struct mp pod, struct str log, size_t bytes,
-                          struct buf *header)
+static void add_log_to_header(struct mp symptom, struct str pod, struct str log, size_t bytes,
+                              struct buf *header)
 {
-    if (!log.n || header->len > FULL_LOGS * bytes) return;
+    if (!log.n) return;
     for (struct str line; log.n > bytes && memchr(log.p, '\n', log.n - 1);)
         str_split(&log, '\n', &line);
     if (log.n > bytes) log.n = bytes;
@@ -147,9 +155,18 @@ static void add_to_header(struct mp symptom, struct mp pod, struct str log, size
     /* The revision tells namesakes in other namespaces and earlier episodes apart. Older masters do not expect it. */
     if (mp_get(symptom, "logUsed").type != MP_END)
         buf_printf(header, "%" PRId64 "/", mp_i64(mp_path(symptom, "from.revision"), 0));
-    http_put_escaped(mp_str(mp_get(pod, "name")), "", header);
+    http_put_escaped(pod, "", header);
     buf_putc(header, ':');
     base64_encode(log, header);
+}
+
+/* The start of a healthy pod's log keeps the failed one's greetings from counting as evidence. */
+static void add_to_header(struct mp symptom, struct mp pod, struct str log, struct str healthy,
+                          size_t bytes, struct buf *header)
+{
+    if (header->len > FULL_LOGS * bytes) return;
+    add_log_to_header(symptom, mp_str(mp_get(pod, "name")), log, bytes, header);
+    add_log_to_header(symptom, mp_str(mp_get(symptom, "healthyPod")), healthy, bytes, header);
 }
 
 static int ask_again(struct session *s, const char *target, bool skips_plans, struct buf *header,
@@ -170,13 +187,18 @@ void pod_logs_use_as_evidence(struct session *s, const char *target, bool skips_
     buf_auto struct buf header = BUF_INIT, small = BUF_INIT;
     session_answer_auto struct session_answer again = {0};
     mp_each(it, mp_get(mp_read_buf(answer), "items")) {
-        buf_auto struct buf log = BUF_INIT;
+        buf_auto struct buf log = BUF_INIT, healthy = BUF_INIT;
         if (header.len > (size_t)FULL_LOGS * EVIDENCE_BYTES ||
             mp_is(mp_get(it.value, "confidence"), "proven"))
             continue;
         struct mp pod = read_symptom_log(&r, it.value, &log);
-        add_to_header(it.value, pod, buf_str(&log), EVIDENCE_BYTES, &header);
-        add_to_header(it.value, pod, buf_str(&log), SMALL_EVIDENCE_BYTES, &small);
+        struct str healthy_pod = mp_str(mp_get(it.value, "healthyPod"));
+        if (log.len && healthy_pod.n)
+            read_pod_log(&r, it.value, healthy_pod, mp_str(mp_get(pod, "container")), LOG_START,
+                         &healthy);
+        add_to_header(it.value, pod, buf_str(&log), buf_str(&healthy), EVIDENCE_BYTES, &header);
+        add_to_header(it.value, pod, buf_str(&log), buf_str(&healthy), SMALL_EVIDENCE_BYTES,
+                      &small);
     }
     if (!header.len) return;
     int rc = ask_again(s, target, skips_plans, &header, &again);

@@ -339,6 +339,9 @@ static void add_symptom(struct report *r, const struct entry *e, const char *lab
                                    FIELD_IF(has_log, FIELD_TEXT("container", o->container)),
                                    FIELD_IF(has_log && restarts, FIELD_BOOL("previous", true))));
     }
+    const struct timeline *healthy = symptom_healthy_pod(&r->window, s);
+    if (healthy && report_may_see(r, healthy))
+        report_add_field(&members, FIELD_TEXT("healthyPod", healthy->name));
     report_put_text(r, s, &text);
     report_add_time(r, s, &members);
     report_add_verdict(r, s, label, &members);

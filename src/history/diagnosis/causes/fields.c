@@ -194,6 +194,16 @@ static bool routine_lines_mention(const struct field_case *x)
     return field_is_named(&x->field, log) || text_alludes(log, x->field.key, x->names);
 }
 
+/* A name or value is evidence in any language, unless a healthy start prints it too. Numbers are too common. */
+static bool last_words_name(const struct field_case *x)
+{
+    const struct analysis *a = x->analysis;
+    struct changed_field f = x->field;
+    f.ignores_numbers = true;
+    if (!x->is_own || !x->reads_log || x->row.is_marker) return false;
+    return field_is_named(&f, a->last_words) && !field_is_named(&f, a->healthy_log);
+}
+
 /* Adds what speaks against a field that the failure neither names nor is typical of. */
 static fact_set add_doubts(const struct field_case *x, fact_set facts, bool alludes)
 {
@@ -217,7 +227,7 @@ static fact_set add_doubts(const struct field_case *x, fact_set facts, bool allu
 static fact_set weigh_field(const struct field_case *x, struct str file)
 {
     const struct changed_field *f = &x->field;
-    if (field_is_named(f, x->errors)) {
+    if (field_is_named(f, x->errors) || last_words_name(x)) {
         bool is_late_and_unused = x->is_own && !x->used && x->is_unused;
         return FACT_NAMED | x->used | (is_late_and_unused ? FACT_POSSIBLE : 0);
     }

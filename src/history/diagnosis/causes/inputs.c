@@ -420,8 +420,8 @@ static fact_set late_facts(const struct symptom *s, const struct late_failure *f
         bool builds_up = s->reason == SYMPTOM_MEMORY || s->killed || f->repeats;
         return builds_up ? FACT_LATE : FACT_CLEARED;
     }
-    bool got_signal = s->reason == SYMPTOM_CRASH && text_has(s->message, "code 137|code 143");
-    bool crashes = f->exited && f->after_ms < MOUNT_MS && !got_signal;
+
+    bool crashes = f->exited && f->after_ms < MOUNT_MS && !symptom_is_signal(s);
     return !f->varies && (f->repeats || crashes) ? 0 : FACT_LATE;
 }
 

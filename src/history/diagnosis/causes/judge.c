@@ -72,6 +72,9 @@ void judge_put_evidence(fact_set facts, const char *why, struct buf *out)
             why = sentence;
     }
     if (why) buf_puts(out, why);
+    /* A mention in a routine line is what remains if the errors do not point to the change. */
+    if (facts & FACT_UNEXPLAINED && support == judge_rules[FACT_NUMBER_MENTIONED].sentence)
+        support = NULL;
     if (support) buf_printf(out, ", and %s", support);
     if (doubt && !(facts & FACT_UNSETTLED)) buf_printf(out, ", but %s", doubt);
 }

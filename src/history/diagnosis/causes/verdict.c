@@ -228,29 +228,57 @@ bool analysis_may_see(const struct analysis *a, const struct timeline *t)
                               &(struct event){.kind = t->kind, .ns = t->ns, .name = t->name});
 }
 
+/* Replaces `out` by the end of the log that the client sent for this pod, and returns whether there is one. */
+static bool read_log(const struct analysis *a, struct str pod, struct buf *out)
+{
+    struct str logs = str_of(a->window->describer->q->container_logs), item, name;
+    mem_auto char *own = mem_printf("%" PRIu64 "/", a->onset);
+    buf_clear(out);
+    while (!out->len && str_split(&logs, ',', &item) && str_split(&item, ':', &name)) {
+        if (str_starts(name, own)) name = text_after(name, own);
+        /* The logs are optional evidence, so a malformed one is skipped. */
+        if (str_eq(name, pod) && !base64_decode(item, out)) buf_clear(out);
+    }
+    if (out->len > LOG_BYTES) buf_consume(out, out->len - LOG_BYTES);
+    return out->len;
+}
+
+static struct str keep_text(struct window *w, const struct buf *text)
+{
+    return str_of(arena_text(w->arena, buf_str(text)));
+}
+
+static void read_last_words(struct analysis *a)
+{
+    struct window *w = a->window;
+    const struct symptom *s = a->symptom;
+    buf_auto struct buf words = BUF_INIT, healthy = BUF_INIT;
+    /* A container that is killed stops in the middle of whatever it was doing. */
+    if (s->reason != SYMPTOM_CRASH || symptom_is_signal(s)) return;
+    if (!a->log.n || a->verdict.failure & ~(FAILURE_SETTING | FAILURE_BUG)) return;
+    failure_put_last_words(a->log, &words);
+    a->last_words = keep_text(w, &words);
+    const struct timeline *pod = symptom_healthy_pod(w, s);
+    if (pod && read_log(a, pod->name, &healthy)) a->healthy_log = keep_text(w, &healthy);
+}
+
 /* Classifies the log that the client sent for one of the symptom's pods, and the cluster's own message. */
 static void read_failure(struct analysis *a)
 {
     struct window *w = a->window;
     const struct symptom *s = a->symptom;
     buf_auto struct buf log = BUF_INIT, text = BUF_INIT, errors = BUF_INIT;
-    struct str logs = str_of(w->describer->q->container_logs), item, pod;
-    mem_auto char *own = mem_printf("%" PRIu64 "/", s->from.revision);
-    while (!log.len && str_split(&logs, ',', &item) && str_split(&item, ':', &pod))
-        for (const struct symptom *o = s; o && !log.len; o = o->others)
-            if (o->pod &&
-                str_eq(object_name(o->pod), str_starts(pod, own) ? text_after(pod, own) : pod) &&
-                !base64_decode(item, &log))
-                break; /* The logs are optional evidence, so a malformed one is skipped. */
-    if (log.len > LOG_BYTES) buf_consume(&log, log.len - LOG_BYTES);
+    for (const struct symptom *o = s; o; o = o->others)
+        if (o->pod && read_log(a, object_name(o->pod), &log)) break;
     a->verdict.failure = failure_classify(buf_str(&log), &text, &errors);
-    a->log = str_of(arena_text(w->arena, buf_str(&text)));
-    a->errors = str_of(arena_text(w->arena, buf_str(&errors)));
+    a->log = keep_text(w, &text);
+    a->errors = keep_text(w, &errors);
     a->verdict.used_log = a->log.n;
     /* The message of a probe is about the container itself, however much it sounds like a failure of a server. */
     enum failure_class said =
         s->reason == SYMPTOM_PROBE ? FAILURE_UNKNOWN : failure_classify(s->message, &text, &errors);
     if (said) a->verdict.failure = said;
+    read_last_words(a);
 }
 
 static struct candidate candidate_of(const struct suspect *s)

@@ -5,6 +5,8 @@
 #include "history/diagnosis/window/words.h"
 #include "proto/codec/json.h"
 
+#include <ctype.h>
+
 /* An error goes on for DETAIL_LINES after its last recognized line. A class is forgotten after STALE_ERRORS further
  * errors without one, and all errors are after STALE_LINES routine lines.
  * A level is expected within the first LEVEL_BYTES of a line's words. */
@@ -214,4 +216,38 @@ enum failure_class failure_classify(struct str log, struct buf *text, struct buf
         details = row ? DETAIL_LINES : details - (details > 0);
     }
     return class;
+}
+
+/* Returns whether the line is little more than pairs such as `NAME=value`, which many programs print as they start. */
+static bool only_lists_settings(struct str line)
+{
+    enum { OTHER_WORDS_MAX = 3 };
+    unsigned pairs = 0, others = 0;
+    bool is_value = false;
+    for (struct str word; line.n && str_split(&line, ' ', &word);) {
+        if (!word.n) continue;
+        bool announces_value = str_is(word, "=") || (str_ends(word, ":") && text_has(word, "_"));
+        if (announces_value || memchr(word.p, '=', word.n))
+            pairs++;
+        else if (!is_value && isalpha((unsigned char)*word.p))
+            others++;
+        is_value = announces_value;
+    }
+    return pairs && others <= OTHER_WORDS_MAX;
+}
+
+void failure_put_last_words(struct str text, struct buf *out)
+{
+    enum { LAST_LINES = 3 };
+    text = text_trim(text);
+    for (int i = 0; i < LAST_LINES && text.n; i++) {
+        const char *newline = memrchr(text.p, '\n', text.n),
+                   *start = newline ? newline + 1 : text.p;
+        struct str line = {start, text.n - (size_t)(start - text.p)};
+        bool is_routine;
+        row_of_line(line, &is_routine);
+        if (is_routine) return;
+        if (!only_lists_settings(line)) buf_printf(out, "%.*s\n", STR_ARGS(line));
+        text.n -= line.n + (newline != NULL);
+    }
 }

@@ -32,3 +32,7 @@ const char *failure_class_word(enum failure_class class);
 /* Returns the class of the last error in a log. It appends the log's text to `text`, with JSON decoded and without
  * stack frames, and fills `errors` with the lines that belong to errors. */
 enum failure_class failure_classify(struct str log, struct buf *text, struct buf *errors);
+
+/* Appends the last lines of such a `text`, if they may be the program's complaint in any language. Routine lines end
+ * them, and lines that only list settings are left out. */
+void failure_put_last_words(struct str text, struct buf *out);

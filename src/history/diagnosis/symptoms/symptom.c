@@ -1,5 +1,7 @@
 #include "history/diagnosis/symptoms/finders.h"
 
+#include "proto/object/pod.h"
+
 /* Crashes with pauses of at most RECURS_MS are one symptom, as are the failures of a pod and of its replacement within
  * REPLACES_MS.  */
 enum { RECURS_MS = 5 * MINUTE_MS, REPLACES_MS = 10 * SECOND_MS };
@@ -58,6 +60,21 @@ size_t symptom_pods(const struct symptom *s, const struct symptom **out, size_t 
     size_t count = seen.count;
     map_free(&seen);
     return count;
+}
+
+struct timeline *symptom_healthy_pod(struct window *w, const struct symptom *s)
+{
+    if (s->reason != SYMPTOM_CRASH || !s->container.n) return NULL;
+    window_index_namespace(w, s->subject->ns);
+    for (struct timeline *t = s->subject->first_pod; t; t = t->next_pod) {
+        const struct object *pod =
+            t->present ? unless_deleted(timeline_at(w, t, w->end.revision)) : NULL;
+        if (!pod || !pod_is_ready(pod)) continue;
+        const struct symptom *failure = s;
+        while (failure && failure->source != t) failure = failure->others;
+        if (!failure) return t;
+    }
+    return NULL;
 }
 
 void symptom_put_text(struct window *w, const struct symptom *s, bool may_see_named,

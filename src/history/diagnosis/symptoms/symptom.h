@@ -71,6 +71,11 @@ static inline bool symptom_passed_by_itself(const struct window *w, const struct
 {
     return s->to.revision && !s->replaced && symptom_ms(w, s) < STARTING_MS;
 }
+/* Returns whether the container was ended by SIGKILL or SIGTERM, without an explanation. */
+static inline bool symptom_is_signal(const struct symptom *s)
+{
+    return s->reason == SYMPTOM_CRASH && text_has(s->message, "code 137|code 143");
+}
 /* Returns whether the symptom is that a workload lacks working pods. */
 static inline bool symptom_is_of_pods(const struct symptom *s)
 {
@@ -79,6 +84,8 @@ static inline bool symptom_is_of_pods(const struct symptom *s)
 /* Stores up to `max` observations, one for each pod, and returns the number of pods. Those that still fail come first,
  * and deleted ones last. While the symptom lasts, deleted pods count only if no other is left. */
 size_t symptom_pods(const struct symptom *s, const struct symptom **out, size_t max);
+/* Returns a ready pod of the workload whose container has crashed, or NULL. Its log shows what a healthy start prints. */
+struct timeline *symptom_healthy_pod(struct window *w, const struct symptom *s);
 /* Appends a description such as "Deployment web: 2 pods not ready". */
 void symptom_put_text(struct window *w, const struct symptom *s, bool may_see_named,
                       bool may_see_source, struct buf *out);
