@@ -46,6 +46,7 @@ static const struct field_row setting_rows[] = {
          "timeout|interval",
      .fits = FAILURES_OF_LOAD,
      .may = FAILURE_TIMEOUT | FAILURE_SERVER},
+    {.phrases = "debug|trace|verbose|access log", .fits = FAILURE_DISK},
     {.phrases = "log level|loglevel", .fits = FAILURE_DISK, .use = FACT_UNUSED},
     /* These conventionally mark a release or force a restart. */
     {.phrases = "version|release|build|revision|commit|sha|deployed|restart|restarted|checksum",

@@ -417,11 +417,12 @@ static fact_set late_facts(const struct symptom *s, const struct late_failure *f
     int64_t by_chance_ms = f->baseline.ms / (f->repeats ? UNLIKELY_TWICE : UNLIKELY);
     if (f->after_ms >= MOUNT_MS && f->after_ms >= by_chance_ms) {
         /* A lower limit, a leak or a stricter probe may strike long after the pod started. */
-        bool builds_up = s->reason == SYMPTOM_MEMORY || s->killed || f->repeats;
+        bool builds_up = reason_has(s->reason, TRAIT_BUILDS_UP) || s->killed || f->repeats;
         return builds_up ? FACT_LATE : FACT_CLEARED;
     }
 
-    bool crashes = f->exited && f->after_ms < MOUNT_MS && !symptom_is_signal(s);
+    bool crashes = (f->exited || reason_has(s->reason, TRAIT_BUILDS_UP)) &&
+                   f->after_ms < MOUNT_MS && !symptom_is_signal(s);
     return !f->varies && (f->repeats || crashes) ? 0 : FACT_LATE;
 }
 

@@ -59,30 +59,50 @@ static bool may_call_node(struct mp spec)
            value_has_member(spec, "fieldPath", "status.hostIP|status.hostIPs|spec.nodeName");
 }
 
+static bool serves_on_node(const struct object *pod)
+{
+    pod_each_port(it, object_root(pod))
+        if (value_int(it.value, "hostPort", 0) > 0) return true;
+    return mp_bool(object_field(pod, "spec.hostNetwork"), false);
+}
+
+static bool is_privileged(const struct object *pod)
+{
+    pod_each_container(it, object_field(pod, "spec"))
+        if (mp_bool(mp_path(it.value, "securityContext.privileged"), false)) return true;
+    return false;
+}
+
+/* A pod's own limit has no competitors. */
+static bool has_hit_memory_limit(const struct analysis *a)
+{
+    const struct symptom *s = a->symptom;
+    if (a->verdict.failure != FAILURE_MEMORY) return false;
+    pod_each_container(it, object_field(s->pod, "spec"))
+        if (value_str(it.value, "resources.limits.memory").n) return true;
+    return object_field(s->pod, "spec.resources.limits.memory").type == MP_STR;
+}
+
 /* Returns how another pod is tied to the failing one. Its text is a format for the name of that pod's workload. */
 static struct suspect tie_to(const struct analysis *a, const struct object *other)
 {
+    static const char competes[] =
+        "%s competes with the failing pods for the resources of their node";
     const struct symptom *s = a->symptom;
-    struct mp spec = object_field(other, "spec");
-    bool has_port = mp_bool(mp_get(spec, "hostNetwork"), false), is_privileged = false,
-         has_limit = object_field(s->pod, "spec.resources.limits.memory").type == MP_STR;
+
     if (pods_share_volume(s->pod, other))
         return LINK(FACT_SERVER, "%s shares a volume with the failing pods");
     if (other->node != s->pod->node) return LINK(0, NULL);
-    pod_each_port(it, object_root(other)) has_port |= value_int(it.value, "hostPort", 0) > 0;
-    pod_each_container(c, object_field(other, "spec"))
-        is_privileged |= mp_bool(mp_path(c.value, "securityContext.privileged"), false);
-    pod_each_container(c, object_field(s->pod, "spec"))
-        has_limit |= value_str(c.value, "resources.limits.memory").n > 0;
-    if (has_port && may_call_node(object_field(s->pod, "spec")))
+    if (serves_on_node(other) && may_call_node(object_field(s->pod, "spec")))
         return LINK(FACT_SERVER,
                     "%s serves a port on the node, whose address the failing pods use");
-    if (is_privileged)
+    if (is_privileged(other))
         return LINK(FACT_RELATED, "%s has privileged access to the node of the failing pods");
-    bool is_short = a->verdict.failure & (FAILURE_DISK | (has_limit ? 0 : FAILURE_MEMORY));
-    fact_set reported = text_has_phrase(s->message, "low on resource|pressure") ? FACT_FITS : 0;
-    return LINK(is_short || reported ? FACT_RELATED | reported : 0,
-                "%s competes with the failing pods for the resources of their node");
+    if (text_has_phrase(s->message, "low on resource|pressure"))
+        return LINK(FACT_RELATED | FACT_FITS, competes);
+    bool is_short =
+        a->verdict.failure & (FAILURE_DISK | FAILURE_MEMORY) && !has_hit_memory_limit(a);
+    return LINK(is_short ? FACT_RELATED : 0, competes);
 }
 
 /* The context is the node on which the pods fail. */
@@ -142,7 +162,7 @@ void follow_node(struct analysis *a, struct pod_run good, uint64_t since)
     const struct symptom *s = a->symptom;
     struct timelines followed = {{s->subject}, 1};
     fact_set sudden = if_unchanged(a);
-    if (!s->pod->node) return;
+    if (!s->pod->node || s->reason == SYMPTOM_OVER_LIMIT) return;
     compare_nodes(a, good, sudden);
     bool is_complete = a->verdict.checked[CHECK_NODE] = is_worth_all_namespaces(a, sudden);
     if (is_complete) window_load(w, ALL_NAMESPACES);

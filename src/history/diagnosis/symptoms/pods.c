@@ -81,6 +81,16 @@ static bool pod_has_succeeded(const struct object *pod)
     return has_completed || str_is(pod_phase(pod), "Succeeded");
 }
 
+/* The node has rejected or evicted the pod. A kubelet words each of a pod's own limits differently. */
+static struct failure node_failure(struct str reason, struct str message)
+{
+    static const char own_limits[] =
+        "exceeds the limit|exceeds the total limit|exceeded its local ephemeral storage limit";
+    if (str_starts(reason, "OutOf")) return (struct failure){SYMPTOM_FULL, .message = message};
+    bool is_own = str_is(reason, "Evicted") && text_has(message, own_limits);
+    return (struct failure){is_own ? SYMPTOM_OVER_LIMIT : SYMPTOM_CRASH, .message = message};
+}
+
 /* Every active pod that is not ready has a failure. Those that are part of a normal start are dropped later. */
 static struct failure pod_failure(struct window *w, const struct object *pod)
 {
@@ -88,8 +98,7 @@ static struct failure pod_failure(struct window *w, const struct object *pod)
     if (!pod->node) return placement_failure(pod);
     struct str reason = mp_str(status_path(pod->status, "reason"));
     if (reason.n && pod_is_finished(pod))
-        return (struct failure){str_starts(reason, "OutOf") ? SYMPTOM_FULL : SYMPTOM_CRASH,
-                                .message = mp_str(status_path(pod->status, "message"))};
+        return node_failure(reason, mp_str(status_path(pod->status, "message")));
     struct mp ready = status_condition(pod->status, "Ready");
     if (pod_end_is_by_node(pod))
         return (struct failure){.reason = SYMPTOM_NODE, .message = STR("its node is not ready")};

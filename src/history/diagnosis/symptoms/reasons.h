@@ -20,6 +20,7 @@ enum symptom_trait {
     TRAIT_REQUESTED = 1 << 11, /* A user asked for this state. */
     TRAIT_STOPPED = 1 << 12,   /* The subject no longer runs its pods. */
     TRAIT_FORGOTTEN = 1 << 13, /* It is easily forgotten, and so is listed however old it is. */
+    TRAIT_BUILDS_UP = 1 << 14, /* The pod used more and more, until the node ended it. */
 };
 
 struct reason_row {
@@ -75,13 +76,15 @@ struct reason_row {
       .traits = TRAIT_PODS | TRAIT_UNSTARTED,                                                      \
       .fields = "image|imagePullSecrets|imagePullPolicy|serviceAccountName|serviceAccount")        \
     X(MEMORY, .word = "memory", .of_pods = "killed for lack of memory", .depth = 40,               \
-      .traits = TRAIT_PODS | TRAIT_CONTAINER | TRAIT_EXITED)                                       \
+      .traits = TRAIT_PODS | TRAIT_CONTAINER | TRAIT_EXITED | TRAIT_BUILDS_UP)                     \
     X(NETWORK, .word = "network", .depth = 130, .gravity = 1, .traits = TRAIT_CUTS_OFF,            \
       .typical = FAILURE_DNS | FAILURE_UNREACHABLE | FAILURE_TIMEOUT,                              \
       .kinds = "networkpolicies namespaces workloads",                                             \
       .fields = "spec.ingress|spec.egress|policyTypes|podSelector|labels|ports")                   \
     X(NODE, .word = "node", .of_pods = "affected by a problem with the node", .depth = 10,         \
       .traits = TRAIT_PODS)                                                                        \
+    X(OVER_LIMIT, .word = "over-limit", .of_pods = "evicted for exceeding a storage limit",        \
+      .depth = 45, .traits = TRAIT_PODS | TRAIT_CONTAINER | TRAIT_EXITED | TRAIT_BUILDS_UP)        \
     X(PAUSED, .word = "paused", .depth = 260, .traits = TRAIT_REQUESTED | TRAIT_FORGOTTEN,         \
       .fields = "paused")                                                                          \
     X(PERMISSIONS, .word = "rights", .depth = 140, .typical = FAILURE_DENIED | FAILURE_LOGIN,      \
