@@ -1,72 +1,180 @@
 /* Finds the operator that is in charge of an object, and what has happened to it. */
 #include "history/diagnosis/causes/analysis.h"
+#include "history/query/cause.h"
 
-/* Without an audit log, a recording knows only the name of the controller's program. */
-static void add_namesakes(struct analysis *a, struct str program, struct timelines *out)
+enum { SIBLINGS_MAX = 200 };
+
+/* Whoever has written the status or the finalizers of the objects of one kind, or has written them as a program. */
+struct controllers {
+    struct analysis *analysis;
+    struct timelines workloads, accounts;
+    struct str last_user; /* The same user usually writes many times in a row. */
+};
+
+/* A program that has no ServiceAccount of its own, or no audit log that shows it, is known only by its name. */
+static void add_namesakes(struct controllers *c, struct str program, struct str ns)
 {
-    window_load(a->window, ALL_NAMESPACES);
-    window_each_named(t, a->window, program)
-        if (kind_is_workload(t->kind)) {
-            symptoms_examine(a->all, t->ns);
-            timelines_add(out, t);
+    struct window *w = c->analysis->window;
+    window_load(w, ns);
+    window_each_named(t, w, program)
+        if (kind_is_workload(t->kind) && (!ns.n || str_eq(t->ns, ns))) {
+            symptoms_examine(c->analysis->all, t->ns);
+            timelines_add(&c->workloads, t);
         }
 }
 
-/* The controller of an object is a workload whose ServiceAccount writes the objects of that kind. */
-static void add_controllers(struct analysis *a, struct timeline *object, struct timelines *out)
+static void add_writer(struct controllers *c, const struct past_event *e)
 {
-    struct window *w = a->window;
-    struct str last = {0};
+    struct window *w = c->analysis->window;
+    struct str name = text_after(e->txn.user, ACCOUNT_PREFIX), ns,
+               manager = event_automatic_manager(e);
     struct mp pod;
-    window_each(t, w, object->kind, object->ns)
-        for (size_t i = 0; (t == object || t->kind->custom) && i < timeline_fold(w, t); i++) {
-            const struct past_event *e = t->changes[i].event;
-            if (str_eq(e->txn.user, last) || !event_is_by_program(e)) continue;
-            last = e->txn.user;
-            struct str manager = event_automatic_manager(e);
-            if (manager.n) add_namesakes(a, manager, out);
-            struct str name = text_after(last, ACCOUNT_PREFIX), ns;
-            if (!str_split(&name, ':', &ns) || !ns.n) continue;
-            symptoms_examine(a->all, ns);
-            window_each_workload(workload, pod, w, ns, e->revision)
-                if (str_eq(pod_account(pod), name)) timelines_add(out, workload);
-        }
+    if (str_eq(e->txn.user, c->last_user)) return;
+    c->last_user = e->txn.user;
+    if (!str_split(&name, ':', &ns) || !ns.n) {
+        add_namesakes(c, manager.n ? manager : e->txn.user, ALL_NAMESPACES);
+        return;
+    }
+    bool is_used = false;
+    symptoms_examine(c->analysis->all, ns);
+    timelines_add(&c->accounts, window_timeline(w, kind_serviceaccount, ns, name));
+    window_each_workload(workload, pod, w, ns, e->revision) {
+        if (!str_eq(pod_account(pod), name)) continue;
+        timelines_add(&c->workloads, workload);
+        is_used = true;
+    }
+    if (!is_used) add_namesakes(c, name, ns);
+}
+
+static bool is_by_controller(const struct object_change *change)
+{
+    if (event_is_by_program(change->event)) return true;
+    if (!change->of->kind->custom || !change->before || !change->after) return false;
+    /* An operator that runs under a person's name still gives itself away by writing the status. */
+    return past_is_origin(&change->event->txn, &change->event->event) &&
+           !mp_same(object_status_root(change->before), object_status_root(change->after));
+}
+
+static void add_writers(struct controllers *c, struct timeline *t)
+{
+    struct window *w = c->analysis->window;
+    for (size_t i = 0; i < timeline_fold(w, t); i++)
+        if (is_by_controller(&t->changes[i])) add_writer(c, t->changes[i].event);
+}
+
+/* The object itself remembers the programs that wrote its status or a finalizer before the window. */
+static void add_field_managers(struct controllers *c, const struct object *o)
+{
+    mp_path_each(it, object_root(o), "metadata.managedFields")
+        if (mp_is(mp_get(it.value, "subresource"), "status") ||
+            value_has_member(it.value, "f:finalizers", NULL))
+            add_namesakes(c, value_str(it.value, "manager"), ALL_NAMESPACES);
+}
+
+static void find_controllers(struct controllers *c, struct timeline *object, bool is_silent)
+{
+    struct window *w = c->analysis->window;
+    unsigned siblings = 0;
+    add_writers(c, object);
+    if (!object->kind->custom) return;
+    window_each(t, w, object->kind, object->ns) add_writers(c, t);
+    if (c->workloads.count || !is_silent) return;
+    add_field_managers(c, timeline_at(w, object, w->end.revision));
+    window_load(w, ALL_NAMESPACES);
+    window_each(t, w, object->kind, ALL_NAMESPACES)
+        if (!c->workloads.count && siblings++ < SIBLINGS_MAX) add_writers(c, t);
+}
+
+/* Returns the change since which the object has been deleted or, if it is a workload, has wanted no pods, or NULL. */
+static struct object_change *stopping_change(struct window *w, struct timeline *t, uint64_t until)
+{
+    struct object_change *stop = NULL;
+    for (size_t i = 0; i < timeline_fold(w, t) && t->changes[i].event->revision <= until; i++) {
+        struct object_change *c = &t->changes[i];
+        if (object_wanted_pods(c->after))
+            stop = NULL;
+        else if (object_wanted_pods(c->before))
+            stop = c;
+    }
+    return stop;
+}
+
+static bool has_lost_permissions(const struct controllers *c, const struct symptom *other)
+{
+    const struct past_event *sign = c->analysis->symptom->sign;
+    if (other->reason != SYMPTOM_PERMISSIONS) return false;
+    return timelines_have(&c->workloads, other->affected.items[0]) ||
+           timelines_have(&c->accounts, other->subject) ||
+           (sign && str_eq(other->type, sign->txn.user));
+}
+
+static void inherit_from_controllers(const struct controllers *c, bool is_silent)
+{
+    struct analysis *a = c->analysis;
+    analysis_each_symptom(other, a) {
+        if (!analysis_coincides(a, other, a->symptom->to)) continue;
+        bool is_down = symptom_is_of_pods(other) || reason_has(other->reason, TRAIT_STOPPED);
+        if (has_lost_permissions(c, other))
+            analysis_inherit(a, other,
+                             link_via(a, other->minor ? FACT_INPUT : FACT_NEEDED,
+                                      "its controller's %s has lost permissions", other->subject));
+        else if (is_silent && is_down && timelines_have(&c->workloads, other->subject))
+            analysis_inherit(
+                a, other,
+                link_via(a, FACT_NEEDED, "its controller, %s, is not running", other->subject));
+    }
+}
+
+/* A controller that went with its namespace or its owner has no symptom of its own. */
+static void suspect_removals(const struct controllers *c, uint64_t until)
+{
+    struct analysis *a = c->analysis;
+    bool any_runs = false;
+    for (unsigned i = 0; i < c->workloads.count; i++)
+        any_runs |= object_wanted_pods(timeline_at(a->window, c->workloads.items[i], until)) > 0;
+    for (unsigned i = 0; i < c->workloads.count && !any_runs; i++) {
+        struct timeline *t = c->workloads.items[i];
+        suspect_add(a, stopping_change(a->window, t, until),
+                    link_via(a, FACT_NEEDED, "it stopped its controller, %s", t));
+    }
+    for (unsigned i = 0; i < c->accounts.count && !a->verdict.count; i++) {
+        struct timeline *t = c->accounts.items[i];
+        suspect_add(a, stopping_change(a->window, t, until),
+                    link_via(a, FACT_INPUT | FACT_POSSIBLE, "its controller acted as %s", t));
+    }
+}
+
+/* An operator that has left no trace is known only by a name like that of its kind or its finalizer. */
+static void suspect_by_name(struct analysis *a, uint64_t until)
+{
+    const struct symptom *s = a->symptom;
+    window_load(a->window, ALL_NAMESPACES);
+    mem_auto char *names = mem_printf("%s %.*s", s->subject->kind->key, STR_ARGS(s->message));
+    for (struct timeline *t = a->window->all; t; t = t->next) {
+        if (!kind_is_workload(t->kind) || !t->events.count || object_wanted_pods(t->present))
+            continue;
+        if (!text_alludes(str_of(names), t->name, STR("kubernetes")) ||
+            timeline_workload(a->window, t) != t)
+            continue;
+        struct object_change *stop = stopping_change(a->window, t, until);
+        if (stop && stop->event->revision > s->good)
+            suspect_add(a, stop,
+                        LINK(FACT_SERVER | FACT_MENTIONED,
+                             "it stopped what may be the object's controller"));
+    }
 }
 
 void follow_controller(struct analysis *a, bool is_silent)
 {
-    struct window *w = a->window;
     const struct symptom *s = a->symptom;
-    struct timelines controllers = {0};
-    add_controllers(a, s->source, &controllers);
-    analysis_each_symptom(other, a) {
-        bool lost = other->reason == SYMPTOM_PERMISSIONS &&
-                    (timelines_have(&controllers, other->affected.items[0]) ||
-                     (s->sign && str_eq(other->type, s->sign->txn.user)));
-        bool is_down = is_silent && timelines_have(&controllers, other->subject) &&
-                       (symptom_is_of_pods(other) || reason_has(other->reason, TRAIT_STOPPED));
-        if (!(lost || is_down) || !analysis_coincides(a, other, s->to)) continue;
-        const char *why = lost ? "its controller's %s has lost permissions"
-                               : "its controller, %s, is not running";
-        analysis_inherit(
-            a, other,
-            link_via(a, lost && other->minor ? FACT_INPUT : FACT_NEEDED, why, other->subject));
-    }
-    for (unsigned i = 0; i < controllers.count && s->good; i++)
-        compare_workload(a, controllers.items[i], s->good,
+    struct controllers c = {.analysis = a};
+    uint64_t until = s->to.revision ? s->to.revision : a->window->end.revision;
+    find_controllers(&c, s->source, is_silent);
+    inherit_from_controllers(&c, is_silent);
+    for (unsigned i = 0; i < c.workloads.count && s->good; i++)
+        compare_workload(a, c.workloads.items[i], s->good,
                          LINK(FACT_RELATED, "it changed the controller of the object"));
-    if (controllers.count || !is_silent) return;
-    /* An operator that has written nothing within the window is known only by its name, as in a finalizer. */
-    window_load(w, ALL_NAMESPACES);
-    mem_auto char *names = mem_printf("%s %.*s", s->subject->kind->key, STR_ARGS(s->message));
-    analysis_each_change(u, a, s->good)
-        if (kind_is_workload(u->of->kind) && !object_wanted_pods(u->of->present) &&
-            text_alludes(str_of(names), u->of->name, STR("kubernetes"))) {
-            struct object_change *c = timeline_change(w, u->of, u->event->revision);
-            if (c && object_wanted_pods(unless_deleted(c->before)) &&
-                !object_wanted_pods(unless_deleted(c->after)))
-                suspect_add(a, c,
-                            LINK(FACT_SERVER | FACT_MENTIONED,
-                                 "it stopped what may be the object's controller"));
-        }
+    if (!is_silent) return;
+    if (!c.workloads.count) suspect_by_name(a, until);
+    if (!analysis_found(a, FACT_NEEDED, 0)) suspect_removals(&c, until);
 }

@@ -274,10 +274,18 @@ static void analyze_deletion(struct analysis *a)
     const struct suspect link = LINK(FACT_INPUT, "it added a finalizer that nothing removes");
     compare_versions(&(struct comparison){a, link, o->id->created_revision, .bad = w->end.revision},
                      s->subject, examine_finalizers);
-    bool in_use = text_has(s->message, "kubernetes.io/pvc-protection|kubernetes.io/pv-protection");
+    if (text_has(s->message, "kubernetes.io/pvc-protection|kubernetes.io/pv-protection")) {
+        suspect_origin(a, s->sign, LINK(FACT_INPUT, "it deleted an object that is still in use"));
+        return;
+    }
+    /* Whoever deletes an object is not the reason why its finalizers stay. */
+    bool waits = object_field(o, "metadata.finalizers").count ||
+                 status_condition_is_true(o->status, "NamespaceFinalizersRemaining");
     suspect_origin(a, s->sign,
-                   in_use ? LINK(FACT_INPUT, "it deleted an object that is still in use")
-                          : LINK(FACT_RELATED, "it requested the deletion"));
+                   LINK(FACT_RELATED | (waits ? FACT_CLEARED : 0), "it requested the deletion"));
+    if (waits && !a->verdict.explanation)
+        a->verdict.explanation =
+            "nothing removes a finalizer, and found no change to a controller that did";
 }
 
 static void analyze_status(struct analysis *a)
