@@ -302,21 +302,45 @@ static void compare_configs(struct comparison c, uint64_t good)
         compare_versions(&c, configs.items[i], examine_config);
 }
 
-/* Each Service gives new pods variables such as REDIS_PORT, which their programs may take for settings of their own. */
+/* Returns whether the text has one of the variables that a Service gives to pods. */
+static bool names_service_link(struct str text, struct str service)
+{
+    mem_auto char *prefix = mem_printf("%.*s_", STR_ARGS(service));
+    for (char *at = prefix; *at; at++) *at = *at == '-' ? '_' : (char)toupper((unsigned char)*at);
+    for (struct str word; text_next_word(&text, "_", &word);) {
+        struct str rest = str_starts(word, prefix) ? text_after(word, prefix) : (struct str){0};
+        if (str_is(rest, "PORT") || str_is(rest, "SERVICE_HOST") ||
+            str_starts(rest, "SERVICE_PORT") ||
+            (str_starts(rest, "PORT_") && text_has(rest, "TCP|UDP")))
+            return true;
+    }
+    return false;
+}
+
+/* Each Service gives new pods variables such as REDIS_PORT. Their programs may take those of a new Service for settings
+ * of their own, or need those of a deleted one. */
 static fact_set examine_service_link(const struct comparison *c, const struct changed_field *f)
 {
     const struct pod_inputs *p = c->ctx;
     const struct analysis *a = c->analysis;
-    if (!str_is(f->path, "(created)")) return 0;
-    mem_auto char *name = mem_printf("%.*s_PORT", STR_ARGS(f->change->of->name));
-    for (char *at = name; *at; at++) *at = *at == '-' ? '_' : (char)toupper((unsigned char)*at);
-    mem_auto char *value = mem_printf(
-        "tcp://%.*s:", STR_ARGS(mp_str(object_field(f->change->after, "spec.clusterIP"))));
-    bool reads_log = analysis_may_see(a, f->change->of);
-    if (reads_log && (text_names(a->errors, str_of(name)) || text_has(a->errors, value)))
+    const struct timeline *t = f->change->of;
+    bool is_deleted = str_is(f->path, "(deleted)"), reads_log = analysis_may_see(a, t);
+    struct str address =
+        mp_str(object_field(is_deleted ? f->change->before : f->change->after, "spec.clusterIP"));
+    if (!is_deleted && !str_is(f->path, "(created)")) return 0;
+    if (!mp_bool(mp_path(p->pod, "spec.enableServiceLinks"), true) || str_is(address, "None"))
+        return 0;
+    mem_auto char *value = mem_printf("tcp://%.*s:", STR_ARGS(address));
+    if (reads_log && (names_service_link(a->errors, t->name) || text_has(a->errors, value)))
         return FACT_NAMED;
-    if (text_names(p->text, str_of(name))) return FACT_USED;
-    return reads_log && text_has(a->log, value) ? FACT_MENTIONED | FACT_UNEXPLAINED : 0;
+    if (reads_log && is_deleted && names_service_link(a->last_words, t->name)) return FACT_NAMED;
+    if (names_service_link(p->text, t->name)) return FACT_USED;
+    if (!is_deleted)
+        return reads_log && text_has(a->log, value) ? FACT_MENTIONED | FACT_UNEXPLAINED : 0;
+    /* The image may read the variables, which shows only in a new pod that exits without another explanation. */
+    bool may_miss_them = a->symptom->reason == SYMPTOM_CRASH && !a->symptom->was_ready &&
+                         !(a->verdict.failure & ~(FAILURE_SETTING | FAILURE_BUG));
+    return may_miss_them ? FACT_RELATED : 0;
 }
 
 static fact_set examine_account(const struct comparison *c, const struct changed_field *f)
@@ -390,7 +414,7 @@ static void compare_with(struct analysis *a, struct pod_run good, struct suspect
         compare_versions(&admitted,
                          window_timeline(w, kind_serviceaccount, p.ns, pod_account(p.pod)),
                          examine_account);
-        link.why = "it gave the pods a variable, as a service link";
+        link.why = "it changed the variables that the pods get for each Service";
         window_each(t, w, kind_service, p.ns)
             compare_versions(&(struct comparison){a, link, good.started, p.started, &p}, t,
                              examine_service_link);
