@@ -257,6 +257,16 @@ static void print_outcome(const struct awaited_object *awaited, uint64_t waited_
     fflush(log);
 }
 
+static void print_progress(struct awaited_object *awaited, uint64_t waited_ms, int64_t timeout_s)
+{
+    if (!awaited->problem.len || str_eq(buf_str(&awaited->problem), buf_str(&awaited->shown)))
+        return;
+    print_line(stderr, "Waiting for %s (%" PRIu64 " of %" PRId64 " s): %s", awaited->title,
+               waited_ms / 1000, timeout_s, awaited->problem.data);
+    buf_clear(&awaited->shown);
+    buf_puts(&awaited->shown, awaited->problem.data);
+}
+
 bool undo_recovery_await(struct undo_recovery *r, struct past_cli *p, struct stale_list *stale,
                          int64_t timeout_s, FILE *log)
 {
@@ -276,9 +286,8 @@ bool undo_recovery_await(struct undo_recovery *r, struct past_cli *p, struct sta
             left -= has_recovered(i);
             if (has_recovered(i) || is_last)
                 print_outcome(i, waited_ms, log);
-            else if (shows_progress && log && i->problem.len)
-                print_line(stderr, "Waiting for %s (%" PRIu64 " of %" PRId64 " s): %s", i->title,
-                           waited_ms / 1000, timeout_s, i->problem.data);
+            else if (shows_progress && log)
+                print_progress(i, waited_ms, timeout_s);
         }
     }
     return !left;
@@ -300,6 +309,7 @@ void undo_recovery_free(struct undo_recovery *r)
 {
     for (size_t i = 0; i < r->count; i++) {
         buf_free(&r->items[i].problem);
+        buf_free(&r->items[i].shown);
         buf_free(&r->items[i].reasons);
     }
     mem_free(r->items);

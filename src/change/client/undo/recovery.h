@@ -11,6 +11,7 @@ struct awaited_object {
     /* The `reason` of each of its symptoms before the undo, enclosed in spaces. */
     struct buf reasons;
     struct buf problem;  /* What is still wrong, or nothing. */
+    struct buf shown;    /* The problem that was last printed. */
     unsigned good_polls; /* The number of consecutive polls that found nothing wrong. */
     bool is_gone;
     bool is_deleted; /* The undo has deleted it, so its absence is no symptom. */
