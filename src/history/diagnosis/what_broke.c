@@ -171,22 +171,23 @@ static int rank_of(const struct selection *c, const struct entry *e)
 
     bool may_do_harm = t->pattern == PATTERN_INTENDED && !s->planned &&
                        s->reason != SYMPTOM_DELETED && s->reason != SYMPTOM_SET_BACK;
-    const bool criteria[] = {!is_superseded(s),
-                             c->focus && t->is_current,
-                             is_new && matters,
-                             t->is_current && (t->pattern != PATTERN_INTENDED || may_do_harm),
-                             matters,
-                             is_own,
-                             t->severity == SEVERITY_OUTAGE,
-                             t->severity != SEVERITY_MINOR,
-                             !c->focus && !(s->requested && v && v->root == s),
-                             verdict_has_suspect(v) && t->is_regression,
-                             c->focus && v && v->likely,
-                             !c->focus && is_new && matters && t->is_regression &&
-                                 s->subject->kind != kind_cronjob,
-                             !c->focus && t->pattern == PATTERN_CHRONIC,
-                             !c->focus && may_do_harm,
-                             t->is_current};
+    const bool criteria[] = {
+        !is_superseded(s),
+        c->focus && t->is_current,
+        is_new && matters,
+        t->is_current && (t->pattern != PATTERN_INTENDED || may_do_harm),
+        matters,
+        is_own,
+        !c->focus && is_new && matters && t->is_regression && v && v->likely && !s->requested,
+        t->severity == SEVERITY_OUTAGE,
+        t->severity != SEVERITY_MINOR,
+        !c->focus && !(s->requested && v && v->root == s),
+        verdict_has_suspect(v) && t->is_regression,
+        c->focus && v && v->likely,
+        !c->focus && is_new && matters && t->is_regression && s->subject->kind != kind_cronjob,
+        !c->focus && t->pattern == PATTERN_CHRONIC,
+        !c->focus && may_do_harm,
+        t->is_current};
     int rank = 0;
     for (size_t i = 0; i < COUNT_OF(criteria); i++) rank = rank << 1 | criteria[i];
     return rank;

@@ -38,6 +38,18 @@ static void a_new_outage_comes_before_what_never_worked(void **state)
     expect_items(&s, "front outage new;young degraded chronic;old degraded chronic;");
 }
 
+static void a_likely_cause_comes_before_an_outage_without_one(void **state)
+{
+    struct fixture s = served_shop(state);
+    write_at(&s, MINUTE, "setup", EVENT_CREATED, kind_pod, "solo",
+             "{'spec':{'containers':[{'name':'c','image':'a'}]}}");
+    write_at(&s, MINUTE, NODE, EVENT_STATUS, kind_pod, "solo", WELL);
+    write_at(&s, LATELY, "mallory", EVENT_UPDATED, kind_statefulset, "web", SET("'image':'b'"));
+    start_pod(&s, LATELY, "web-1", POD("'image':'b'"), NO_IMAGE);
+    write_at(&s, LATELY + MINUTE, NODE, EVENT_STATUS, kind_pod, "solo", UNREADY);
+    expect_verdict(&s, "image", "mallory");
+}
+
 static void a_pod_that_has_completed_need_not_be_ready(void **state)
 {
     static const char once[] = "{'spec':{'restartPolicy':'Never','containers':[{'name':'c'}]}}";
@@ -163,6 +175,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         on_log(a_new_outage_comes_before_what_never_worked),
+        on_log(a_likely_cause_comes_before_an_outage_without_one),
         on_log(a_pod_that_has_completed_need_not_be_ready),
         on_log(episodes_are_one_item_until_one_is_much_longer),
         on_log(episodes_after_a_long_calm_are_news),
