@@ -176,6 +176,35 @@ static void add_named_services(struct analysis *a, struct timelines *services,
     timelines_add(services, cited->items[0]);
 }
 
+/* Returns whether the errors are a server's own objection to a request. A server that is overloaded, or that passes on
+ * the failure of another, says nothing about its version. */
+static bool is_objection(const struct analysis *a)
+{
+    static const char passed_on[] = "429|502|503|504|bad gateway|unavailable|timeout|too many";
+    if (a->verdict.failure & (FAILURE_LOGIN | FAILURE_DENIED)) return true;
+    return a->verdict.failure == FAILURE_SERVER && !text_has_phrase(a->errors, passed_on);
+}
+
+/* Marks the suspects from the index `first` on whose rollout in the server was under way, or had only just ended. */
+static void mark_timely(struct analysis *a, struct timeline *server, size_t first)
+{
+    enum { AT_ONCE_MS = 10 * SECOND_MS };
+    buf_auto struct buf settings = BUF_INIT;
+    if (!is_objection(a)) return;
+    /* A server that calls another one may only pass on its answer. */
+    pod_put_text(a->window, timeline_template(a->window, server, a->onset), server->ns, a->onset,
+                 true, &settings);
+    if (text_has(buf_str(&settings), "://")) return;
+    for (struct suspect *s = a->verdict.suspects + first;
+         s < a->verdict.suspects + a->verdict.count; s++) {
+        struct instant arrival =
+            workload_next_success(a->window, server, s->change->event->revision);
+        if (s->facts & FACT_SERVER && arrival.revision &&
+            a->symptom->from.ms < arrival.ms + AT_ONCE_MS)
+            s->facts |= FACT_TIMELY;
+    }
+}
+
 /* A server that stays healthy can still break its clients, and so can the servers behind it. */
 static void follow_services(struct analysis *a, struct pod_run good, uint64_t since, fact_set when)
 {
@@ -211,7 +240,9 @@ static void follow_services(struct analysis *a, struct pod_run good, uint64_t si
         unsigned known = services.count;
         compare_service(&(struct comparison){a, link, .good = since}, t);
         window_each_server(server, w, t, a->onset) {
+            size_t first = a->verdict.count;
             compare_workload(a, server->workload, since, link);
+            if (!hops[i] && signs & FACT_SUDDEN) mark_timely(a, server->workload, first);
             follow_access(a, server->workload, good);
             if (mp_is(object_field(service, "spec.internalTrafficPolicy"), "Local"))
                 follow_agent(a, server->workload, since, FACT_NEEDED);

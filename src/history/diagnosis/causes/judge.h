@@ -23,6 +23,7 @@ enum { SUSPECT_POINTS = 3, LIKELY_POINTS = 10, MARGIN_POINTS = 4 };
     X(USED, "used", 2, true, "the container uses it")                                              \
     X(FITS, "fits", 2, true, "the failure is typical of such a change")                            \
     X(MENTIONED, "mentioned", 1, true, "the failure mentions it")                                  \
+    X(TIMELY, "timely", 1, true, "the server refused requests as soon as it had it")               \
     X(SUDDEN, "sudden", 3, true, "the failing pods themselves have not changed")                   \
     X(POSSIBLE, "possible", 1, false, "nothing singles it out")                                    \
     X(UNCERTAIN, "uncertain", -1, false, "the history or the search is incomplete")                \
