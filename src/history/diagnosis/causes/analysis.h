@@ -13,7 +13,8 @@ struct analysis {
     uint64_t onset; /* The revision at which the symptom started. */
     /* The text of the log that the client sent for the failing container, and its lines that belong to errors. */
     struct str log, errors;
-    /* What the container printed before it exited for no recognized reason, and what a healthy one printed first. */
+    /* The result of failure_put_last_words if the container exited for no other reason, and the start of the log of
+     * a healthy one. */
     struct str last_words, healthy_log;
     struct verdict verdict;
     size_t cap;

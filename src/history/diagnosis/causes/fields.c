@@ -195,14 +195,13 @@ static bool routine_lines_mention(const struct field_case *x)
     return field_is_named(&x->field, log) || text_alludes(log, x->field.key, x->names);
 }
 
-/* A name or value is evidence in any language, unless a healthy start prints it too. Numbers are too common. */
+/* A name or value is evidence in any language, unless a healthy start prints it too.  */
 static bool last_words_name(const struct field_case *x)
 {
     const struct analysis *a = x->analysis;
-    struct changed_field f = x->field;
-    f.ignores_numbers = true;
+
     if (!x->is_own || !x->reads_log || x->row.is_marker) return false;
-    return field_is_named(&f, a->last_words) && !field_is_named(&f, a->healthy_log);
+    return field_is_named(&x->field, a->last_words) && !field_is_named(&x->field, a->healthy_log);
 }
 
 /* Adds what speaks against a field that the failure neither names nor is typical of. */

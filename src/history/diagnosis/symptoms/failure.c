@@ -236,6 +236,28 @@ static bool only_lists_settings(struct str line)
     return pairs && others <= OTHER_WORDS_MAX;
 }
 
+/* A word of any language may start with a capital, but has no other marks. A number could be anything. */
+static bool is_distinctive(struct str word)
+{
+    bool has_letter = false, has_mark = false;
+    for (size_t i = 0; i < word.n; i++) {
+        unsigned char c = (unsigned char)word.p[i];
+        has_letter |= isalpha(c) != 0;
+        has_mark |= !isalpha(c) || (i && isupper(c));
+    }
+    return has_letter && has_mark;
+}
+
+static void put_distinctive_words(struct str line, struct buf *out)
+{
+    for (struct str rest = line, word; text_next_word(&rest, "-_.", &word);) {
+        bool is_quoted =
+            word.p > line.p && strchr("\"'`", word.p[-1]) && rest.n && *rest.p == word.p[-1];
+        while (word.n && word.p[word.n - 1] == '.') word.n--;
+        if (is_quoted || is_distinctive(word)) buf_printf(out, "%.*s\n", STR_ARGS(word));
+    }
+}
+
 void failure_put_last_words(struct str text, struct buf *out)
 {
     enum { LAST_LINES = 3 };
@@ -247,7 +269,7 @@ void failure_put_last_words(struct str text, struct buf *out)
         bool is_routine;
         row_of_line(line, &is_routine);
         if (is_routine) return;
-        if (!only_lists_settings(line)) buf_printf(out, "%.*s\n", STR_ARGS(line));
+        if (!only_lists_settings(line)) put_distinctive_words(line, out);
         text.n -= line.n + (newline != NULL);
     }
 }

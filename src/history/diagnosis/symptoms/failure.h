@@ -33,6 +33,6 @@ const char *failure_class_word(enum failure_class class);
  * stack frames, and fills `errors` with the lines that belong to errors. */
 enum failure_class failure_classify(struct str log, struct buf *text, struct buf *errors);
 
-/* Appends the last lines of such a `text`, if they may be the program's complaint in any language. Routine lines end
- * them, and lines that only list settings are left out. */
+/* Appends the distinctive words from the last lines of such a `text`, which may be the program's complaint in any
+ * language. A routine line ends them, and lines that only list settings are left out. */
 void failure_put_last_words(struct str text, struct buf *out);

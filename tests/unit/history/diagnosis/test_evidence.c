@@ -354,6 +354,67 @@ static void text_that_is_not_recognized_accuses_nobody(void **state)
                     "Likely cause: ConfigMap cfg");
 }
 
+static void last_words_count_unless_a_healthy_start_has_them(void **state)
+{
+    struct fixture s = shop_new(state, SET(READS_ALL), POD(READS_ALL));
+    buf_auto struct buf header = BUF_INIT;
+    start_pod(&s, MINUTE, "web-1", POD(READS_ALL), WELL);
+    write_at(&s, LATELY, "mallory", EVENT_UPDATED, kind_configmap, "cfg",
+             "{'data':{'mode':'a','color':'red','BATCH_LIMIT':'twenty'}}");
+    RELEASE(&s, LATELY, "ivan", READS_ALL, ENDED("'exitCode':1"));
+    expect_with_log(&s, "revise BATCH_LIMIT.", "Likely cause: ConfigMap cfg");
+    expect_with_log(&s, "\"twenty\" ist keine Zahl\nEnde", "Likely cause: ConfigMap cfg");
+    expect_with_log(&s, "starting with BATCH_LIMIT=twenty", "Suspect");
+    expect_with_log(&s, "INFO reading BATCH_LIMIT", "Suspect");
+    expect_with_log(&s, "reading BATCH_LIMIT\nconnection refused", "Cause unknown");
+    buf_puts(&header, "web-0:");
+    base64_encode(STR("reading BATCH_LIMIT"), &header);
+    buf_puts(&header, ",web-1:");
+    base64_encode(STR("reading BATCH_LIMIT\nready"), &header);
+    expect_headline(&s, header.data, "Suspect");
+}
+
+#define EVICTED(message) "{'phase':'Failed','reason':'Evicted','message':'" message "'}"
+
+static void a_limit_of_its_own_is_told_from_a_full_node(void **state)
+{
+    static const char *const statuses[][2] = {
+        {EVICTED("Usage of EmptyDir volume logs exceeds the limit 1Mi. "), "over-limit"},
+        {EVICTED("Container c exceeded its local ephemeral storage limit 1Mi. "), "over-limit"},
+        {EVICTED("Pod ephemeral local storage usage exceeds the total limit of containers 1Mi. "),
+         "over-limit"},
+        {EVICTED("The node was low on resource: ephemeral-storage. Container c was using 9Ki, "
+                 "which exceeds its request"),
+         "crash"}};
+    struct fixture s = shop_new(state, SET(IMAGE("a")), POD(IMAGE("a")));
+    for (size_t i = 0; i < COUNT_OF(statuses); i++) {
+        char name[] = {'p', (char)('0' + i), 0};
+        start_pod(&s, LATELY + (int64_t)i * SECOND * 2, name,
+                  "{'spec':{'containers':[{'name':'c'}]}}", statuses[i][0]);
+        mem_auto char *json =
+                          ask(&s, diagnosis_what_broke,
+                              (struct past_params){.resource = "pods", .ns = "shop", .name = name}),
+                      *reason = mem_printf("\"reason\":\"%s\"", statuses[i][1]);
+        expect(json, reason, true);
+    }
+}
+
+static void a_deleted_service_counts_only_if_the_pods_get_its_variables(void **state)
+{
+#define NEEDS_LINK "'args':['--port=$(OLD_DB_SERVICE_PORT)']"
+    struct fixture s = fixture_new(*state);
+    write_at(&s, 0, "setup", EVENT_CREATED, kind_service, "old-db",
+             "{'spec':{'clusterIP':'10.0.0.9'}}");
+    write_at(&s, 0, "setup", EVENT_CREATED, kind_service, "old",
+             "{'spec':{'clusterIP':'10.0.0.8'}}");
+    write_at(&s, 0, "setup", EVENT_CREATED, kind_statefulset, "web", SET(NEEDS_LINK));
+    start_pod(&s, 0, "web-0", POD(NEEDS_LINK), WELL);
+    write_at(&s, LATELY, "mallory", EVENT_REMOVED, kind_service, "old-db", NULL);
+    write_at(&s, LATELY, "irene", EVENT_REMOVED, kind_service, "old", NULL);
+    RELEASE(&s, LATELY + MINUTE, "ivan", NEEDS_LINK, ENDED("'exitCode':1"));
+    expect_verdict(&s, "crash", "mallory");
+}
+
 static void a_release_is_not_accused_of_a_server_in_any_wording(void **state)
 {
     struct fixture s = shop_new(state, SET(IMAGE("a")), POD(IMAGE("a")));
@@ -423,6 +484,9 @@ int main(void)
         on_log(an_error_may_name_a_flag_without_its_dashes),
         on_log(a_bad_status_at_the_start_does_not_hide_a_later_change),
         on_log(text_that_is_not_recognized_accuses_nobody),
+        on_log(last_words_count_unless_a_healthy_start_has_them),
+        on_log(a_limit_of_its_own_is_told_from_a_full_node),
+        on_log(a_deleted_service_counts_only_if_the_pods_get_its_variables),
         on_log(a_release_is_not_accused_of_a_server_in_any_wording),
         on_log(a_value_between_two_lines_of_an_error_counts),
         on_log(another_client_is_at_most_a_suspect),
