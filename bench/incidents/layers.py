@@ -30,14 +30,24 @@ def run(*command: str | pathlib.Path, user: int = 0) -> str:
 
 def libraries(*files: str) -> list[str]:
     output = subprocess.run(["ldd", *files], capture_output=True, text=True).stdout
-    return re.findall(r"\s(/(?:usr/)?lib\S+) \(0x", output)
+    return re.findall(r"\s(/\S+) \(0x", output)
 
 
 def copy(root: pathlib.Path, *files: str) -> None:
     """Copies files to the same paths below `root`, with the libraries that they load."""
-    for file in {*files, *libraries(*(f for f in files if "bin/" in f or f.endswith(".so")))}:
+    for file in files:
         (root / file[1:]).parent.mkdir(parents=True, exist_ok=True)
         shutil.copy2(file, root / file[1:])
+    copy_libraries(root, *(file for file in files if "bin/" in file or file.endswith(".so")))
+
+
+def copy_libraries(root: pathlib.Path, *programs: str) -> None:
+    """An image has no ld.so.conf, so a library from outside the default directories goes to /usr/lib."""
+    for file in set(libraries(*programs)):
+        if not file.startswith(str(root)):
+            target = root / (file[1:] if re.match("/(usr/)?lib", file) else f"usr/lib/{os.path.basename(file)}")
+            target.parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy2(file, target)
 
 
 def postgres_program(name: str) -> str:
@@ -59,14 +69,14 @@ def build_node(root: pathlib.Path) -> None:
 
 def build_go(root: pathlib.Path) -> None:
     run("go", "build", "-ldflags=-s -w", "-o", root / "app/server", shutil.copy(SERVICES / "main.go", root / "app"))
-    copy(root, *libraries(str(root / "app/server")))
+    copy_libraries(root, str(root / "app/server"))
 
 
 def build_java(root: pathlib.Path) -> None:
     quickly = "-J-XX:TieredStopAtLevel=1"
     run("jlink", quickly, "--add-modules", "java.logging,jdk.httpserver", "--output", root / "opt/java")
     run("javac", quickly, "-g", "-d", root / "app", SERVICES / "Application.java")
-    copy(root, *libraries(*map(str, root.rglob("*.so")), str(root / "opt/java/bin/java")))
+    copy_libraries(root, *map(str, root.rglob("*.so")), str(root / "opt/java/bin/java"))
 
 
 def build_nginx(root: pathlib.Path) -> None:
