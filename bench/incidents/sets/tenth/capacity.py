@@ -2,7 +2,7 @@
 from api import Json, manifest
 from objects import RECREATE, from_config, job_spec
 from robots import ArgoCD, helm
-from stage import Stage, incident, is_ready
+from stage import Stage, incident
 
 from ..common import all_nodes, bookkeeping, completes, config, install
 from ..programs import GITHUB, cart, logged, nginx, redis, settle, touch, web
@@ -30,14 +30,14 @@ while time.process_time() < 2: pass
 
 @incident("deploy/notebooks", source=GITHUB + "hail-is/hail/issues/8165")
 def memory_limit_in_thousandths(s: Stage) -> None:
-    """A memory limit is raised to 3500m, which means a few bytes, and the pod's sandbox cannot start."""
+    """A memory limit is raised to 3500m, which means a few bytes, so not even the pod's token fits in its volume."""
     install(s, config("cm/notebooks", IDLE_MINUTES="30"), *web(
         s, "deploy/notebooks", envFrom=from_config("notebooks"), resources={"limits": {"memory": "128Mi"}}))
     settle(s, "deploy/notebooks")
     s.culprit.edit_container("deploy/notebooks", resources={"limits": {"memory": "3500m"}})
     s.blame(s.culprit, "deploy/notebooks")
     touch(s, "cm/notebooks", "svc/notebooks")
-    s.fails(lambda: s.warned("pod sandbox") and not all(map(is_ready, s.admin.pods("deploy/notebooks"))))
+    s.fails(lambda: s.warned("no space left on device") and s.pod_says("deploy/notebooks", "ContainerCreating"))
 
 
 @incident("deploy/classifier", source=GITHUB + "IBM/mcp-context-forge/issues/6494")

@@ -20,8 +20,9 @@ def rolling_update_meets_a_file_lock(s: Stage) -> None:
 lock = open("/var/lib/planner/LOCK", "w")
 fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
 """ + IDLE_PYTHON
-    install(s, manifest("pvc/planner", spec=CLAIM),
-            *web(s, "deploy/planner", "python", code, spec=RECREATE, **mounted("/var/lib/planner", "planner")))
+    items = web(s, "deploy/planner", "python", code, spec=RECREATE, **mounted("/var/lib/planner", "planner"))
+    pod_spec(items[1])["terminationGracePeriodSeconds"] = 2  # Otherwise, even recreated pods would overlap.
+    install(s, manifest("pvc/planner", spec=CLAIM), *items)
     settle(s, "deploy/planner")
     s.culprit.patch("deploy/planner", spec={"strategy": {
         "type": "RollingUpdate", "rollingUpdate": {"maxSurge": 1, "maxUnavailable": 0}}})

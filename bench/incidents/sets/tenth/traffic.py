@@ -21,7 +21,7 @@ def second_redis_joins_the_service(s: Stage) -> None:
     s.blame(s.culprit, "queue", "sts/queue")
     touch(s, "svc/cart")
     s.healthy("sts/queue")
-    fails_with(s, "deploy/cart", "AuthenticationError")
+    fails_with(s, "deploy/cart", "Authentication required", "while writing to socket")  # Redis drops large writes.
 
 
 @incident("deploy/shipping", source=GITHUB + "container-registry/harbor-next/pull/813")
