@@ -2,7 +2,7 @@
 import subprocess
 import time
 
-from api import manifest
+from api import Json, manifest
 from objects import RECREATE, autoscaler, from_config, job_spec, service, volume
 from outside import Server, certificate
 from sets.common import (SIMULATED, all_nodes, app, bookkeeping, config, cpu_share, drain, fails_with,
@@ -140,7 +140,7 @@ def sidecar_keeps_jobs_in_new_quota(s: Stage) -> None:
     image = s.images.push("report", "1.0.0", 'exec sleep "$1"')
     s.colleague().create(manifest("quota/pods", spec={"hard": {"pods": "4"}}))
     s.owner.create(manifest("cronjob/report", spec={"schedule": "* * * * *",
-                                                    "jobTemplate": {"spec": job_spec("report", image, args=["3"])}}))
+                                                    "jobTemplate": {"spec": job_spec("report", image, args=["0"])}}))
     wait(lambda: s.admin.get("cronjob/report")["status"]["lastSuccessfulTime"], "a successful run")
     s.culprit.edit_template("cronjob/report", spec={"containers": [{"name": "proxy", "image": image, "args": ["1d"]}]})
     s.blame(s.culprit, "cronjob/report")
@@ -266,3 +266,33 @@ def template_label_leaves_service(s: Stage) -> None:
     s.release(s.colleague(), "deploy/web", "1.0.2")
     s.healthy("deploy/web")
     s.fails(lambda: not s.serves("svc/web"))
+
+
+def frontend(s: Stage, name: str) -> Json:
+    item = app(s, f"deploy/{name}")
+    item["spec"]["template"]["metadata"]["labels"].update(tier="frontend", part="shop")
+    return item
+
+
+@incident("svc/web")
+def template_label_after_retirement(s: Stage) -> None:
+    """An old version is retired without harm. Then a label of the template takes the Service's last endpoints."""
+    install(s, frontend(s, "web"), frontend(s, "web-old"), service("svc/web", selector={"tier": "frontend"}))
+    s.colleague().scale("deploy/web-old", 0)
+    bookkeeping(s, "svc/web", "deploy/web")
+    s.culprit.edit_template("deploy/web", metadata={"labels": {"tier": "front-end"}})
+    s.blame(s.culprit, "deploy/web")
+    s.healthy("deploy/web")
+    s.fails(lambda: not s.serves("svc/web"))
+
+
+@incident("deploy/edge")
+def template_label_after_stricter_selector(s: Stage) -> None:
+    """A Service selects one more label without harm. Then the template loses it, and a client fails."""
+    install(s, frontend(s, "web"), service("svc/web"))
+    install(s, app(s, "deploy/edge", work='call "$WEB" || error "$reply"', env={"WEB": "http://web"}))
+    s.colleague().patch("svc/web", spec={"selector": {"part": "shop"}})
+    bookkeeping(s, "svc/web", "deploy/web")
+    s.culprit.edit_template("deploy/web", metadata={"labels": {"part": "store"}})
+    s.blame(s.culprit, "deploy/web")
+    s.fails(lambda: s.unready("deploy/edge"))

@@ -130,18 +130,22 @@ static bool takes_far_more(const struct experiment *e, const struct object_chang
            added_requests(e, rival) >= DWARFS * added_requests(e, c);
 }
 
+static bool is_later(const struct experiment *, const struct object_change *c,
+                     const struct object_change *rival)
+{
+    return rival->event->revision > c->event->revision;
+}
+
 static bool is_later_edit(const struct experiment *e, const struct object_change *c,
                           const struct object_change *rival)
 {
-    return rival->event->revision > c->event->revision && rival->before &&
-           !is_ordinary_scaling(e->window, rival);
+    return is_later(e, c, rival) && rival->before && !is_ordinary_scaling(e->window, rival);
 }
 
 static bool takes_room_later(const struct experiment *e, const struct object_change *c,
                              const struct object_change *rival)
 {
-    return rival->event->revision > c->event->revision && kind_has_pods(rival->of->kind) &&
-           !scales_subject(e, rival);
+    return is_later(e, c, rival) && kind_has_pods(rival->of->kind) && !scales_subject(e, rival);
 }
 
 /* Returns whether another rule or node was changed later, so that the two together leave no room. */
@@ -162,6 +166,10 @@ static fact_set workload_facts(const struct experiment *e, const struct results 
     if (has_rival(e, r, c, takes_far_more)) return FACT_INPUT | FACT_CLEARED;
     /* An ordinary scale-up is the cause only if nothing else is. */
     if (scales_subject(e, c)) return is_large_scale_up(c) ? FACT_CONSUMER : FACT_INPUT;
+    /* Bringing back any retired server would also give a Service endpoints again. */
+    if (!kind_has_pods(e->plan.subject->kind) && has_rival(e, r, c, is_later) &&
+        hindsight_of(e, c) == HINDSIGHT_HAD_ROOM)
+        return FACT_INPUT | FACT_CLEARED;
     bool is_old_neighbor = !r->has_worked && !c->before;
     if (!is_consumer(e, c)) return is_old_neighbor ? FACT_INPUT : 0;
     /* Another workload may use what is free. It stands out only if it has just taken it, or its Jobs do not end. */
