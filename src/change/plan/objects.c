@@ -72,66 +72,6 @@ static void objects_report(struct planner *p, struct symptoms *all)
     all->count = 0;
 }
 
-static int64_t objects_count_endpoints(struct window *w, const struct timeline *service,
-                                       uint64_t revision)
-{
-    const struct object *o =
-        timeline_at(w, window_timeline(w, kind_endpoints, service->ns, service->name), revision);
-    return o ? endpoints_count_ready(o->body) : 0;
-}
-
-static bool objects_is_exposed(struct window *w, struct timeline *workload)
-{
-    window_each(t, w, kind_service, workload->ns)
-        if (service_selects(timeline_at(w, t, PAIR_AFTER),
-                            timeline_template(w, workload, PAIR_AFTER)))
-            return true;
-    return false;
-}
-
-/* Deleting a Service does harm if its workloads stay, and one of them is left without any Service. */
-static void objects_check_deleted_service(struct symptoms *all, struct timeline *t)
-{
-    struct window *w = all->window;
-    struct symptom s = {SYMPTOM_ENDPOINTS, t, .text = "is deleted although it has endpoints",
-                        .minor = true};
-    window_each_server(server, w, t, PAIR_BEFORE) {
-        if (!timeline_at(w, server->workload, PAIR_AFTER)) continue;
-        timelines_add(&s.affected, server->workload);
-        s.minor &= objects_is_exposed(w, server->workload);
-    }
-    if (s.affected.count) symptoms_add(all, &s);
-}
-
-/* Returns what is wrong with the endpoints of a Service that exists in the changed fork, or NULL. */
-static const char *objects_endpoints_fault(struct planner *p, struct window *w, struct timeline *t)
-{
-    const struct object *now = timeline_at(w, t, PAIR_AFTER);
-    bool selects = object_field(now, "spec.selector").count;
-    bool serves = objects_count_endpoints(w, t, PAIR_AFTER);
-    if (mp_is(object_field(now, "spec.type"), "ExternalName")) return NULL;
-    if (!t->first) return selects && !serves ? "has no endpoints" : NULL;
-    if (!objects_count_endpoints(w, t, PAIR_BEFORE)) return NULL;
-    if (selects || !object_field(t->first, "spec.selector").count)
-        return serves ? NULL : "loses all of its endpoints";
-    if (steps_change(p, "endpoints endpointslices", istr_get(t->ns))) return NULL;
-    return "loses its selector, so its endpoints no longer follow its pods";
-}
-
-static void objects_compare_endpoints(struct planner *p, struct symptoms *all, struct timeline *t)
-{
-    struct window *w = all->window;
-    if (!timeline_at(w, t, PAIR_AFTER)) {
-        if (objects_count_endpoints(w, t, PAIR_BEFORE)) objects_check_deleted_service(all, t);
-        return;
-    }
-    struct symptom s = {SYMPTOM_ENDPOINTS, t, .text = objects_endpoints_fault(p, w, t),
-                        .minor = !t->first};
-    if (!s.text) return;
-    window_each_server(server, w, t, PAIR_BEFORE) timelines_add(&s.affected, server->workload);
-    symptoms_add(all, &s);
-}
-
 /* Returns the namespace whose ServiceAccounts a subject of a binding stands for, or an empty string. */
 static struct str objects_subject_namespace(struct mp subject)
 {
@@ -263,7 +203,7 @@ int objects_compare(struct planner *p)
     objects_fill(p, &w);
     objects_list_foreign_bindings(&w, &scope.foreign_bindings);
     window_each(t, &w, kind_service, ALL_NAMESPACES)
-        if (t->count) objects_compare_endpoints(p, &all, t);
+        if (t->count) endpoints_compare(p, &all, t);
     objects_report(p, &all);
     /* Once the report is full of harm, the remaining checks could not change its verdict. */
     for (struct timeline *t = w.all; t && !p->omitted_harm && !simulation_is_late(p->changed);

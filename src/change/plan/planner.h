@@ -4,7 +4,7 @@
  *   scope.c       decides what to read
  *   snapshot.c    holds what was read, and fills in what could not be
  *   writes.c      carries out the steps in the changed fork, and nodes.c those that concern nodes
- *   workloads.c   compares the pods of the two forks, objects.c everything else, and losses.c what is gone
+ *   workloads.c   compares the pods of the two forks, objects.c and endpoints.c the rest, and losses.c what is gone
  *   latent.c      evicts, recreates and rolls out pods in both forks
  *   unchecked.c   names the programs that would have acted
  *   causes.c      finds the step behind a consequence, and the field among those that fields.c has listed
@@ -19,7 +19,6 @@
 #include "proto/object/object_fields.h"
 #include "proto/schema/kind_holds.h"
 
-#define WORKLOADS   "pods deployments statefulsets daemonsets replicasets jobs "
 #define MERGE_PATCH "application/merge-patch+json"
 
 struct object_key {
@@ -155,6 +154,7 @@ const struct census *workloads_count(struct planner *p, struct simulation *fork)
 struct object *workloads_topmost(struct world *w, struct object *o);
 void workloads_compare(struct planner *p, const struct census *before, const struct census *after);
 MUST_CHECK int objects_compare(struct planner *p);
+void endpoints_compare(struct planner *p, struct symptoms *all, struct timeline *t);
 void losses_compare(struct planner *p);
 void latent_provoke(struct planner *p, const struct census *before, const struct census *after);
 
