@@ -131,7 +131,7 @@ static void latent_run(struct planner *p, enum plan_phase phase, const struct bu
 static bool latent_changes_parameters(struct planner *p)
 {
     world_each_kind(kind, p->changed->world)
-        if (strstr(kind->resource, "admissionpolicybindings"))
+        if (kind_has(kind, KIND_POLICY))
             world_each(a, p->changed->world, kind, NULL) {
                 struct mp reference = object_field(a->object, "spec.paramRef");
                 plan_each_step(s, p)

@@ -4,6 +4,7 @@
 #include "actors/system/guarded_objects.h"
 #include "base/mem.h"
 #include "client/catalog.h"
+#include "history/diagnosis/window/words.h"
 #include "proto/schema/kind_info.h"
 
 #include <fnmatch.h>
@@ -148,7 +149,7 @@ static bool is_set_by_client(struct mp object, struct str key)
     mem_auto char *owned = mem_printf("f:%.*s", STR_ARGS(key));
     mp_each(it, mp_path(object, "metadata.managedFields"))
         if (!mp_is(mp_get(it.value, "manager"), "kube-controller-manager") &&
-            memmem(it.value.raw.p, it.value.raw.n, owned, strlen(owned)))
+            value_has_member(it.value, owned, NULL))
             return true;
     return false;
 }

@@ -216,8 +216,10 @@ static bool adopt_dependents(struct restore_run *r, struct str old_uid)
     for (const struct restore_dependent *d = r->dependents; d && old_uid.n; d = d->next) {
         session_answer_auto struct session_answer answer = {0};
         buf_auto struct buf path = BUF_INIT, body = BUF_INIT, patch = BUF_INIT;
-        struct str owners = mp_path(d->item.past, "metadata.ownerReferences").raw;
-        if (!memmem(owners.p, owners.n, old_uid.p, old_uid.n)) continue;
+        bool is_owned = false;
+        mp_path_each(it, d->item.past, "metadata.ownerReferences")
+            is_owned |= str_eq(mp_str(mp_get(it.value, "uid")), old_uid);
+        if (!is_owned) continue;
         object_path(&d->item, true, &path);
         restore_body(r, &d->item, &body);
         const char *uid = owner_now(r, mp_str(mp_path(d->item.past, "metadata.uid")));

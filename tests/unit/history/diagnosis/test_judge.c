@@ -1,6 +1,7 @@
 /* Tests the judge with random facts, and that the manual prints its table. */
 #include "history/diagnosis/causes/judge.h"
 
+#include "base/mem.h"
 #include "base/text_file.h"
 
 #include <ctype.h>

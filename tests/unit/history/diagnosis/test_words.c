@@ -72,14 +72,13 @@ static void each_symptom_has_its_own_word_and_depth(void **state)
 static void the_kinds_of_a_symptom_exist(void **state)
 {
     (void)state;
-    schema_init();
     for (int reason = 0; reason < SYMPTOM_REASON_COUNT; reason++)
         for (struct str rest = str_of(reason_rows[reason].kinds), word;
              str_split(&rest, ' ', &word);) {
             mem_auto char *one = mem_strndup(word.p, word.n);
             bool exists = false;
-            for (unsigned i = 0; i < schema_fact_count; i++)
-                exists |= kind_is_among(kind_by_key(str_of(schema_facts[i].key)), one);
+            for (unsigned i = 0; i < schema_info_count; i++)
+                exists |= kind_is_among(kind_by_key(str_of(schema_infos[i].key)), one);
             if (!exists) fail_msg("no kind is among '%s'", one);
         }
 }
