@@ -17,7 +17,8 @@ from stage import Stage
 from worker import load, play
 
 PORT = 6443
-PROVISIONER = "logship.io/local-path"  # The incidents name the provisioner that is built into Logship.
+PROVISIONER = "storage.corp.example/host-path"
+ALIAS = "logship.io/local-path"  # Some incidents name the provisioner that is built into Logship.
 BACKGROUND = "background"
 BUSY = "busy"  # While the background has a file with this name, no further incident starts.
 LEAD_SECONDS = 10
@@ -42,12 +43,14 @@ def provide_volumes(s: Stage) -> None:
             metadata, spec = claim["metadata"], claim["spec"]
             notes, directory = metadata.get("annotations", {}), s.dir / f"pvc-{metadata['uid']}"
             node = notes.get("volume.kubernetes.io/selected-node")
-            if not node or notes.get("volume.kubernetes.io/storage-provisioner") != PROVISIONER or directory.exists():
+            provisioner = notes.get("volume.kubernetes.io/storage-provisioner")
+            if not node or provisioner not in (PROVISIONER, ALIAS) or directory.exists():
                 continue
             directory.mkdir()
             directory.chmod(0o777)
             terms = [{"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": [node]}]}]
-            robot.create(manifest(f"pv/{directory.name}", spec={
+            origin = {"annotations": {"pv.kubernetes.io/provisioned-by": provisioner}}
+            robot.create(manifest(f"pv/{directory.name}", origin, spec={
                 "capacity": spec["resources"]["requests"], "accessModes": spec["accessModes"],
                 "storageClassName": spec["storageClassName"], "hostPath": {"path": str(directory)},
                 "claimRef": {key: metadata[key] for key in ("namespace", "name", "uid")},

@@ -164,8 +164,12 @@ static fact_set workload_facts(const struct experiment *e, const struct results 
                                const struct object_change *c)
 {
     if (has_rival(e, r, c, takes_far_more)) return FACT_INPUT | FACT_CLEARED;
-    /* An ordinary scale-up is the cause only if nothing else is. */
-    if (scales_subject(e, c)) return is_large_scale_up(c) ? FACT_CONSUMER : FACT_INPUT;
+    /* An ordinary scale-up is the cause only if nothing else is. Undoing it always removes the pod that fails, which
+     * says little unless that pod lacks room. */
+    if (scales_subject(e, c)) {
+        if (is_large_scale_up(c)) return FACT_CONSUMER;
+        return FACT_INPUT | (e->plan.reason == SYMPTOM_CLAIM ? FACT_POSSIBLE : 0);
+    }
     /* Bringing back any retired server would also give a Service endpoints again. */
     if (!kind_has_pods(e->plan.subject->kind) && has_rival(e, r, c, is_later) &&
         hindsight_of(e, c) == HINDSIGHT_HAD_ROOM)
@@ -274,7 +278,7 @@ static bool try_together(struct experiment *e)
 static void look_behind_scale_up(struct experiment *e, uint64_t good)
 {
     const struct verdict *v = &e->analysis->verdict;
-    if (!good || v->count != 1 || v->suspects[0].facts != FACT_INPUT) return;
+    if (!good || v->count != 1 || (v->suspects[0].facts & ~FACT_POSSIBLE) != FACT_INPUT) return;
     e->newest = good;
     collect_candidates(e, 0);
     try_each(e, true);

@@ -9,6 +9,7 @@
 #include "kube/references/pod_start.h"
 #include "kube/selector/selector.h"
 #include "proto/node/local_path.h"
+#include "proto/object/containers.h"
 #include "proto/object/object_fields.h"
 
 #define FORK_USER "system:logship-fork"
@@ -21,6 +22,7 @@ struct surroundings {
     struct simulation *fork;
     struct buf changed, waiting; /* Both are arrays of references to objects. */
     istr ns;                     /* The namespace of the pod that is starting. */
+    struct map provisioners; /* The names of those that the cluster has used, as a set of istr. */
 };
 
 static void surroundings_note(struct buf *list, struct object *o)
@@ -181,15 +183,33 @@ static void kubelet_sync(struct surroundings *around, struct object *pod)
 
 /* --- other programs --- */
 
-static void provisioner_sync(struct simulation *s, const struct object *claim)
+static void provisioners_list(struct world *w, struct map *provisioners)
 {
+    for (struct actor *a = world_first(w, kind_pv, NULL); a; a = world_next(a, NULL)) {
+        struct str name = object_annotation(a->object, PROVISIONED_BY);
+        istr kept = name.n ? istr_get(name) : NULL;
+        if (kept) map_put(provisioners, kept, name.n, (void *)kept);
+    }
+}
+
+/* A fork that explains a failure must not assume that a provisioner works, unless it has made a volume before. */
+static bool provisioner_works(const struct surroundings *around, struct mp provisioner)
+{
+    struct str name = mp_str(provisioner);
+    if (str_is(name, NO_PROVISIONER) || str_is(name, LOCAL_PATH_PROVISIONER)) return false;
+    return around->fork->options.is_complete ||
+           (name.n && map_get(&around->provisioners, name.p, name.n));
+}
+
+static void provisioner_sync(const struct surroundings *around, const struct object *claim)
+{
+    struct simulation *s = around->fork;
     struct mp spec = doc_path(claim->body, "spec");
     const struct object *class =
         world_get(s->world, kind_storageclass, NULL, storage_class_name(doc_root(claim->body)));
     if (!class || mp_str(mp_get(spec, "volumeName")).n || mp_get(spec, "selector").type) return;
     struct mp provisioner = doc_path(class->body, "provisioner");
-    if (mp_is(provisioner, "kubernetes.io/no-provisioner") ||
-        mp_is(provisioner, LOCAL_PATH_PROVISIONER) ||
+    if (!provisioner_works(around, provisioner) ||
         (storage_class_waits(class) &&
          !mp_get(doc_path(claim->body, "metadata.annotations"), SELECTED_NODE).type))
         return;
@@ -238,11 +258,21 @@ static void surroundings_changed(struct subscriber *s, const struct change *c)
         surroundings_note(&container_of(s, struct surroundings, subscriber)->changed, c->after);
 }
 
+static bool pod_backs_off(const struct object *pod)
+{
+    pod_each_container_status(it, doc_root(pod->status.form), CONTAINERS_ALL) {
+        struct str reason = mp_str(mp_path(it.value, "state.waiting.reason"));
+        if (str_ends(reason, "BackOff") || str_starts(reason, "ErrImage")) return true;
+    }
+    return false;
+}
+
 struct surroundings *surroundings_new(struct simulation *s)
 {
     struct surroundings *around = mem_new(struct surroundings);
     *around = (struct surroundings){{.name = "fork", .changed = surroundings_changed}, .fork = s};
     world_subscribe(s->world, &around->subscriber);
+    provisioners_list(s->world, &around->provisioners);
     for (struct actor *a = world_first(s->world, kind_pod, NULL); a; a = world_next(a, NULL)) {
         struct str scheduler = mp_str(doc_path(a->object->body, "spec.schedulerName"));
         if (s->options.is_complete && a->object->node && scheduler.n &&
@@ -251,10 +281,7 @@ struct surroundings *surroundings_new(struct simulation *s)
                     (void *)istr_get(scheduler));
         if (!surroundings_concern(a->object)) continue;
         /* What fails in the cluster because of its image or its program must not recover in a plan. */
-        doc_auto struct doc *status = status_whole(a->object->status);
-        struct str text = doc_root(status).raw;
-        bool fails = text.n && (memmem(text.p, text.n, "BackOff", 7) ||
-                                memmem(text.p, text.n, "ErrImage", 8));
+        bool fails = pod_backs_off(a->object);
         if (!fails || a->object->deleted_s || !s->options.is_complete)
             surroundings_note(&around->changed, a->object);
     }
@@ -273,7 +300,7 @@ static void surroundings_drain(struct surroundings *around, struct buf *queue, b
         if (o && surroundings_concern(o)) {
             if (o->id->kind == kind_pod) kubelet_sync(around, o);
             if (s->options.is_complete && o->deleted_s) finalizers_release(s, o);
-            if (s->options.is_complete && o->id->kind == kind_pvc) provisioner_sync(s, o);
+            if (o->id->kind == kind_pvc) provisioner_sync(around, o);
         }
         object_unref(noted);
     }
@@ -291,5 +318,6 @@ void surroundings_free(struct surroundings *around)
     surroundings_drain(around, &around->changed, false);
     list_remove(&around->subscriber.link);
     map_free(&around->fork->other_schedulers);
+    map_free(&around->provisioners);
     mem_free(around);
 }
