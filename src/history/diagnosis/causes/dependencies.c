@@ -50,6 +50,13 @@ static bool did_without(const struct analysis *a, const struct symptom *outage)
            !text_names(a->errors, outage->subject->name);
 }
 
+/* A port that a Service no longer has refuses connections on some nodes, and drops them on others. */
+static bool is_cut_off(const struct analysis *a, const struct symptom *outage)
+{
+    return reason_has(outage->reason, TRAIT_CUTS_OFF) &&
+           a->verdict.failure & (FAILURE_UNREACHABLE | FAILURE_TIMEOUT);
+}
+
 void follow_service(struct analysis *a, struct timeline *service, uint64_t good, fact_set if_down)
 {
     struct window *w = a->window;
@@ -62,7 +69,8 @@ void follow_service(struct analysis *a, struct timeline *service, uint64_t good,
         if (other->ready || outlasts_outage(a, other, good) || did_without(a, other))
             facts = FACT_RELATED;
         else if (other->minor && other->reason != SYMPTOM_ENDPOINTS)
-            facts = FACT_INPUT | (s->was_ready ? FACT_SUDDEN : 0);
+            facts = FACT_INPUT | (s->was_ready ? FACT_SUDDEN : 0) |
+                    (is_cut_off(a, other) ? FACT_FITS : 0);
         const char *why =
             window_printf(w, "it depends on %s, which %s", timeline_title(w, service),
                           other->named ? "has changed in a way that affects it" : other->text);

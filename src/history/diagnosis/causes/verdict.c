@@ -315,8 +315,13 @@ static void conclude(struct analysis *a)
         if (!(*facts & FACT_PROVEN) && window_is_late(a->window, 0)) *facts |= FACT_UNCERTAIN;
     }
     judge_suspects(a->window, v);
-    if (a->symptom->doubtful) v->explanation = "it is too early to tell whether this is a failure";
-    if (a->symptom->doubtful || a->symptom->reason == SYMPTOM_UNSEEN) v->likely = v->leading = 0;
+    if (a->symptom->doubtful) {
+        v->explanation = "it is too early to tell whether this is a failure";
+        /* A pod that takes its time to start is suspicious only if it logs errors. */
+        v->leading = v->used_log && v->failure ? v->leading + v->likely : 0;
+        v->likely = 0;
+    }
+    if (a->symptom->reason == SYMPTOM_UNSEEN) v->likely = v->leading = 0;
     if (!v->explanation) v->explanation = explain_absence(a);
     if (!v->root) v->root = a->symptom;
     if (!v->incident)
