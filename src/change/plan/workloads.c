@@ -151,8 +151,8 @@ static void workloads_compare_sizes(struct planner *p, const struct workload *be
         c.is_warning = false;
     } else if (s && !wanted) {
         c.text = "is scaled to zero";
-    } else if (s && value_has_member(object_field(before->object, "metadata.managedFields"),
-                                     "subresource", "scale")) {
+    } else if (s && mp_has_member(object_field(before->object, "metadata.managedFields"),
+                                  "subresource", "scale")) {
         c.text = "shrinks below the size to which it was scaled";
     }
     if (c.text) report_add(p, &c);

@@ -134,7 +134,7 @@ static int writing_upgrade(struct writing *w)
     struct mp helm = {0};
     mp_path_each(it, w->live, "metadata.managedFields")
         if (mp_is(mp_get(it.value, "manager"), "helm") ||
-            (!helm.type && value_has_member(it.value, "f:meta.helm.sh/release-name", NULL)))
+            (!helm.type && mp_has_member(it.value, "f:meta.helm.sh/release-name", NULL)))
             helm = it.value;
     bool is_server_side = r->is_server_side || mp_is(mp_get(helm, "operation"), "Apply");
     w->manager = helm.type

@@ -49,7 +49,7 @@ static void add_policy(struct admission_forks *f, struct mp policy, struct mp bi
     struct mp named = mp_get(policy, "paramKind"), reference = mp_get(binding, "paramRef");
     f->has_policies = true;
     f->has_opaque_policy |=
-        value_contains(policy, STR("userInfo")) || value_contains(policy, STR("authorizer"));
+        mp_has_text(policy, STR("userInfo")) || mp_has_text(policy, STR("authorizer"));
     if (named.type != MP_MAP || reference.type != MP_MAP) return;
     struct policy_parameter *p = arena_new_of(f->search->memory, struct policy_parameter);
     *p = parameter_of_kind(f->search, named);

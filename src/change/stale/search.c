@@ -178,15 +178,6 @@ bool step_precedes_creation(const struct undo_step *step, struct mp object)
                    : step_precedes(step, object, mp_path(object, "metadata.creationTimestamp"));
 }
 
-bool value_contains(struct mp value, struct str text)
-{
-    if (value.type == MP_STR)
-        return text.n && value.s.n && memmem(value.s.p, value.s.n, text.p, text.n);
-    mp_each(it, value)
-        if (value_contains(it.value, text)) return true;
-    return false;
-}
-
 bool path_is_within(struct str inner, struct str outer)
 {
     return outer.n && inner.n >= outer.n && !memcmp(inner.p, outer.p, outer.n) &&
@@ -204,7 +195,7 @@ static bool shares_new_text(struct mp before, struct mp after, struct mp in)
     enum { TELLING_BYTES = 3 };
     if (after.type == MP_STR)
         return after.s.n >= TELLING_BYTES && !mp_is(after, "true") && !mp_is(after, "false") &&
-               !value_mentions(before, after.s) && value_contains(in, after.s);
+               !value_mentions(before, after.s) && mp_has_text(in, after.s);
     mp_each(it, after)
         if (shares_new_text(before, it.value, in)) return true;
     return false;

@@ -92,8 +92,6 @@ bool step_precedes(const struct undo_step *step, struct mp object, struct mp tim
 bool step_precedes_creation(const struct undo_step *step, struct mp object);
 /* Returns whether the value contains a text that the step removes from its object. */
 bool step_left_text_in(const struct undo_step *step, struct mp value);
-/* Returns whether any string in the value contains the text. */
-bool value_contains(struct mp value, struct str text);
 /* Returns whether the first path (difference.h) is the second one, or leads to a part of it. */
 bool path_is_within(struct str inner, struct str outer);
 

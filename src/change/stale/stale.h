@@ -3,6 +3,7 @@
 #pragma once
 
 #include "change/steps/steps.h"
+#include "proto/codec/mp_search.h"
 #include "proto/record/record.h"
 #include "proto/schema/schema.h"
 

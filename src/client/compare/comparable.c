@@ -4,7 +4,7 @@
 #include "actors/system/guarded_objects.h"
 #include "base/mem.h"
 #include "client/catalog.h"
-#include "history/diagnosis/window/words.h"
+#include "proto/codec/mp_search.h"
 #include "proto/schema/kind_info.h"
 
 #include <fnmatch.h>
@@ -149,7 +149,7 @@ static bool is_set_by_client(struct mp object, struct str key)
     mem_auto char *owned = mem_printf("f:%.*s", STR_ARGS(key));
     mp_each(it, mp_path(object, "metadata.managedFields"))
         if (!mp_is(mp_get(it.value, "manager"), "kube-controller-manager") &&
-            value_has_member(it.value, owned, NULL))
+            mp_has_member(it.value, owned, NULL))
             return true;
     return false;
 }

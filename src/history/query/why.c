@@ -3,6 +3,7 @@
 #include "history/query/cause.h"
 #include "history/query/release.h"
 #include "history/query/sentence.h"
+#include "proto/codec/mp_search.h"
 #include "proto/log/admission_traces.h"
 #include "proto/record/record.h"
 #include "proto/scalar/timefmt.h"
@@ -99,10 +100,9 @@ static int tell_warning(struct chain *c, const struct past_event *last, uint64_t
     const struct past_event *e =
         found.count && describer_may_show(t, &found.items[0].event) ? &found.items[0] : NULL;
     struct str message = e ? mp_str(doc_path(e->event.body, "message")) : (struct str){0},
-               reason = e ? mp_str(doc_path(e->event.body, "reason")) : (struct str){0},
-               status = doc_root(last->event.status).raw;
+               reason = e ? mp_str(doc_path(e->event.body, "reason")) : (struct str){0};
     if (!rc && message.n && !str_is(reason, REFUSAL_REASON) &&
-        !(status.n && memmem(status.p, status.n, message.p, message.n))) {
+        !mp_has_text(doc_root(last->event.status), message)) {
         sentence_put_object(&last->event, &text);
         buf_printf(&text, " has a problem: %.*s (%.*s)", STR_ARGS(message), STR_ARGS(reason));
         describer_add(t, e, &text, &c->links);

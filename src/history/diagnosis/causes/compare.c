@@ -113,7 +113,7 @@ void compare_versions(const struct comparison *comparison, struct timeline *t, e
 
 /* --- objects of any kind --- */
 
-/* Returns whether an object without pods has reported this failure from its start, and for longer than a start takes. */
+/* Returns whether an object without pods has had this failure from its start, and for longer than a start takes. */
 static bool fails_from_creation(const struct analysis *a, const struct object_change *creation)
 {
     const struct symptom *s = a->symptom;

@@ -67,7 +67,7 @@ static void add_field_managers(struct controllers *c, const struct object *o)
 {
     mp_path_each(it, object_root(o), "metadata.managedFields")
         if (mp_is(mp_get(it.value, "subresource"), "status") ||
-            value_has_member(it.value, "f:finalizers", NULL))
+            mp_has_member(it.value, "f:finalizers", NULL))
             add_namesakes(c, value_str(it.value, "manager"), ALL_NAMESPACES);
 }
 

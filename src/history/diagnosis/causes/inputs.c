@@ -96,7 +96,7 @@ static bool is_passed_down(const struct pod_inputs *p, struct str key)
 {
     mem_auto char *references = mem_printf("metadata.labels['%.*s']|metadata.annotations['%.*s']",
                                            STR_ARGS(key), STR_ARGS(key));
-    return value_has_member(mp_get(p->pod, "spec"), "fieldPath", references);
+    return mp_has_member(mp_get(p->pod, "spec"), "fieldPath", references);
 }
 
 static bool has_same_digest(const struct pod_inputs *p, struct str container)
@@ -215,7 +215,7 @@ static void see_admitted_field(void *ctx, const struct difference *d)
     struct timelines mutators = {0};
     /* The template may have changed the field too, and admission have rewritten its value. */
     if (paths_overlap(buf_str(&p->explained), d->path) &&
-        (d->after.type != MP_STR || asked.type != MP_MAP || value_has_part(asked, d->after)))
+        (d->after.type != MP_STR || asked.type != MP_MAP || mp_has_part(asked, d->after)))
         return;
     fact_set facts = examine_pod_field(own, &(struct changed_field){NULL, d->path, d->before,
                                                                     d->after, key_of_path(d->path),
@@ -248,7 +248,7 @@ static void see_admitted_field(void *ctx, const struct difference *d)
 static bool is_pull_secret(struct mp pod, const struct timeline *t)
 {
     return t->kind == kind_secret &&
-           value_has_member(mp_path(pod, "spec.imagePullSecrets"), "name", t->name.p);
+           mp_has_member(mp_path(pod, "spec.imagePullSecrets"), "name", t->name.p);
 }
 
 /* Examines a key of a ConfigMap or Secret, or all of it if the field has no key. `appears` is as in examine_config. */

@@ -46,9 +46,9 @@ static bool pods_share_volume(const struct object *one, const struct object *oth
 /* Returns whether a pod with this spec uses the files, the network or the address of its node. */
 static bool uses_node(struct mp spec)
 {
-    return value_has_member(mp_get(spec, "volumes"), "hostPath", NULL) ||
+    return mp_has_member(mp_get(spec, "volumes"), "hostPath", NULL) ||
            mp_bool(mp_get(spec, "hostNetwork"), false) ||
-           value_has_member(spec, "fieldPath", "status.hostIP|status.hostIPs");
+           mp_has_member(spec, "fieldPath", "status.hostIP|status.hostIPs");
 }
 
 /* Returns whether a pod with this spec knows a way to the ports of its node. A name server is often a cache there. */
@@ -56,7 +56,7 @@ static bool may_call_node(struct mp spec)
 {
     return mp_bool(mp_get(spec, "hostNetwork"), false) ||
            mp_path(spec, "dnsConfig.nameservers").count ||
-           value_has_member(spec, "fieldPath", "status.hostIP|status.hostIPs|spec.nodeName");
+           mp_has_member(spec, "fieldPath", "status.hostIP|status.hostIPs|spec.nodeName");
 }
 
 static bool serves_on_node(const struct object *pod)

@@ -206,7 +206,7 @@ static struct timeline *token_account(struct window *w, struct timeline *t, uint
     bool by_default =
         mp_bool(timeline_field(w, account, revision, "automountServiceAccountToken"), true);
     bool has_token = mp_bool(mp_path(pod, "spec.automountServiceAccountToken"), by_default) ||
-                     value_has_member(mp_path(pod, "spec.volumes"), "serviceAccountToken", NULL);
+                     mp_has_member(mp_path(pod, "spec.volumes"), "serviceAccountToken", NULL);
     return pod.type == MP_MAP && has_token ? account : NULL;
 }
 

@@ -73,7 +73,7 @@ static void see_new_field(void *ctx, const struct difference *d)
         if (!changes_template(--old)) continue;
         count++;
         /* Most values are new, which is much cheaper to see than to compare two versions. */
-        if (value_has_part(object_pod_template(old->before), d->after))
+        if (mp_has_part(object_pod_template(old->before), d->after))
             object_each_difference(s->window, old->before, old->after, see_old_field, s);
     }
 }

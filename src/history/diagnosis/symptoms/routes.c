@@ -187,7 +187,7 @@ static struct timeline *unusable_backend(struct window *w, struct timeline *ingr
     struct str name = value_str(backend, "name");
     struct timeline *t = name.n ? window_timeline(w, kind_service, ingress->ns, name) : NULL;
     if (t && backend_is_usable(timeline_at(w, t, after), port)) return NULL;
-    if (t && value_has_part(timeline_field(w, ingress, before, "spec"), backend) &&
+    if (t && mp_has_part(timeline_field(w, ingress, before, "spec"), backend) &&
         !backend_is_usable(timeline_at(w, t, before), port))
         return NULL;
     for (struct mp_iter it = mp_items(part); !t && mp_iter_next(&it);)

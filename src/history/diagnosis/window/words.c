@@ -89,30 +89,6 @@ void value_put_text(struct mp value, struct buf *out)
     if (value.type == MP_INT) buf_printf(out, "%" PRId64 "\n", value.i);
 }
 
-static bool is_one_of(struct mp value, const char *texts)
-{
-    for (struct str rest = str_of(texts), text; str_split(&rest, '|', &text);)
-        if (value.type == MP_STR && str_eq(value.s, text)) return true;
-    return false;
-}
-
-bool value_has_member(struct mp value, const char *key, const char *texts)
-{
-    mp_each(it, value) {
-        if (it.map && str_is(it.key, key) && (!texts || is_one_of(it.value, texts))) return true;
-        if (value_has_member(it.value, key, texts)) return true;
-    }
-    return false;
-}
-
-bool value_has_part(struct mp value, struct mp part)
-{
-    if (value.type == part.type && mp_same(value, part)) return true;
-    mp_each(it, value)
-        if (value_has_part(it.value, part)) return true;
-    return false;
-}
-
 void text_put_words(struct str text, struct buf *out)
 {
     for (struct str word; text_next_word(&text, "", &word);)

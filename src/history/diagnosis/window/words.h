@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/map.h"
-#include "proto/codec/mp.h"
+#include "proto/codec/mp_search.h"
 
 /* Returns whether the text contains any of these parts, which "|" separates. A part never matches a piece of a word.
  * Capitals divide words too, so "FailedMount" has "Mount", but not "Fail". */
@@ -19,11 +19,6 @@ void text_add_words(struct str text, struct map *words);
 struct str message_of(struct mp map);
 /* Appends all strings and integers in the value, one per line. */
 void value_put_text(struct mp value, struct buf *out);
-/* Returns whether a map at any depth of the value has this key. Unless `texts` is NULL, its value must be one of these
- * strings, which "|" separates. */
-bool value_has_member(struct mp value, const char *key, const char *texts);
-/* Returns whether the value, or any value within it, equals `part`. */
-bool value_has_part(struct mp value, struct mp part);
 /* Appends the words of a text in lower case, with a space before and after each. A capital after a small letter starts
  * a word, so that "readinessProbe" and "READINESS_PROBE" give the same result. */
 void text_put_words(struct str text, struct buf *out);

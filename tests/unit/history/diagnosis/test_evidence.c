@@ -366,7 +366,7 @@ static void last_words_count_unless_a_healthy_start_has_them(void **state)
     expect_with_log(&s, "\"twenty\" ist keine Zahl\nEnde", "Likely cause: ConfigMap cfg");
     expect_with_log(&s, "starting with BATCH_LIMIT=twenty", "Suspect");
     expect_with_log(&s, "INFO reading BATCH_LIMIT", "Suspect");
-    expect_with_log(&s, "reading BATCH_LIMIT\nconnection refused", "Cause unknown");
+    expect_with_log(&s, "reading BATCH_LIMIT\nconnection refused", "Suspect");
     buf_puts(&header, "web-0:");
     base64_encode(STR("reading BATCH_LIMIT"), &header);
     buf_puts(&header, ",web-1:");

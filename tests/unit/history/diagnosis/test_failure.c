@@ -7,7 +7,8 @@
 
 /* The ends of these logs do not say what failed, so they must get no class. A line of an access log is no error. */
 #define UNTOLD                                                                                     \
-    "go exhausted\n|node wrong host\n|nginx upstream 40|nginx upstream 50|python Redis too many "  \
+    "go exhausted\n|node wrong host\n|upstream 401|upstream 403|upstream 500|upstream 503|python " \
+    "Redis too many "                                                                              \
     "connections\n"
 
 static void real_programs_are_understood(void **state)

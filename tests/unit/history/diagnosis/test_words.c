@@ -77,8 +77,10 @@ static void the_kinds_of_a_symptom_exist(void **state)
              str_split(&rest, ' ', &word);) {
             mem_auto char *one = mem_strndup(word.p, word.n);
             bool exists = false;
-            for (unsigned i = 0; i < schema_info_count; i++)
-                exists |= kind_is_among(kind_by_key(str_of(schema_infos[i].key)), one);
+            for (unsigned i = 0; i < schema_info_count; i++) {
+                const struct kind *kind = kind_by_key(str_of(schema_info[i].key));
+                exists |= kind && kind_is_among(kind, one);
+            }
             if (!exists) fail_msg("no kind is among '%s'", one);
         }
 }
