@@ -110,6 +110,7 @@ static void objects_are_written_after_what_they_need(void **state)
         "persistentvolumeclaims",
         "limitranges",
         "certificates.cert-manager.io",
+        "verticalpodautoscalers.autoscaling.k8s.io",
         "controllerrevisions.apps",
         "replicasets.apps",
         "deployments.apps",

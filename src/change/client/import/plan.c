@@ -8,9 +8,10 @@
  * Custom resources precede workloads, so that an imported operator starts only when they are complete. Their data still
  * precedes them, so that an operator finds its Secrets instead of generating new ones. Limits follow the claims and
  * quotas follow the workloads, because the source has already admitted those, possibly under older rules. */
-static unsigned import_rank(enum kind_order order)
+static unsigned import_rank(enum kind_order order, bool is_custom)
 {
     enum { PLACES = 3 }; /* Each phase leaves room for two others after it. */
+    if (is_custom && order == ORDER_CONTROLS) order = ORDER_OTHER;
     switch (order) {
     case ORDER_LIMITS:
         return PLACES * ORDER_ENDPOINTS + 1;
@@ -73,11 +74,11 @@ struct import_type *import_add_type(struct import_plan *p, const struct api_type
     struct import_type *t = map_get(&p->types, api->key, strlen(api->key));
     if (!t) t = arena_new_of(p->memory, struct import_type);
     const struct kind_info *info = kind_info_by_key(str_of(api->key));
+    bool is_custom = !kind_by_gvk(str_of(api->api_version), str_of(api->kind), NULL);
     *t = (struct import_type){.api = *api,
                               .info = info,
-                              .rank = import_rank(info->order),
-                              .is_custom =
-                                  !kind_by_gvk(str_of(api->api_version), str_of(api->kind), NULL)};
+                              .rank = import_rank(info->order, is_custom),
+                              .is_custom = is_custom};
     map_put(&p->types, api->key, strlen(api->key), t);
     return t;
 }
