@@ -10,7 +10,10 @@ static bool path_next_key(struct str *rest, struct str *key)
     if (!rest->n) return false;
     bool is_quoted = str_starts(*rest, "[\"");
     size_t start = is_quoted ? 2 : *rest->p == '.', end = start;
-    while (end < rest->n && !strchr(is_quoted ? "\"" : ".[", rest->p[end])) end++;
+    for (; end < rest->n; end++) {
+        char c = rest->p[end];
+        if (is_quoted ? c == '"' : c == '.' || c == '[') break;
+    }
     *key = (struct str){rest->p + start, end - start};
     while (is_quoted && end < rest->n && rest->p[end++] != ']') continue;
     *rest = (struct str){rest->p + end, rest->n - end};

@@ -37,7 +37,7 @@ static void a_path_is_matched_by_its_keys(void **state)
     assert_true(path_has(STR("data[\"a]b\"].replicas"), "replicas"));
 }
 
-/* The keys of users' maps can have any of the characters that structure a path. */
+/* The keys of users' maps can have any of the characters that structure a path, and NUL. */
 static void any_text_is_a_path(void **state)
 {
     static const char pieces[] = "[]\".=ab\\";
@@ -46,8 +46,7 @@ static void any_text_is_a_path(void **state)
     for (int round = 0; round < 20000; round++) {
         size_t length = 1 + (size_t)rand_r(&seed) % 10;
         mem_auto char *text = mem_alloc(length);
-        for (size_t i = 0; i < length; i++)
-            text[i] = pieces[(size_t)rand_r(&seed) % strlen(pieces)];
+        for (size_t i = 0; i < length; i++) text[i] = pieces[(size_t)rand_r(&seed) % sizeof pieces];
         bool has = path_has((struct str){text, length}, "a.b");
         assert_true(!has || (memchr(text, 'a', length) && memchr(text, 'b', length)));
         assert_int_equal(path_container((struct str){text, length}).n, 0);
