@@ -62,6 +62,8 @@ static bool cron_job_can_matter(const struct experiment *e, const struct object_
     if (lingering)
         return c->event->revision > done.pod->id->created_revision &&
                c->event->revision < lingering->id->created_revision;
+    /* The subject has got new pods since, beside Jobs of the usual length. */
+    if (e->newest != e->plan.revision) return false;
     return added_requests(e, c) > 0 || change_touches(w, c, SCHEDULING_FIELDS);
 }
 
@@ -187,8 +189,10 @@ static bool may_hold_room(const struct experiment *e, const struct user_change *
 {
     const struct timeline *t = u->of;
     if (u->event->event.type != EVENT_CREATED || !screened_is_deferred(t->screened)) return true;
-    bool lacks_room = e->plan.reason == SYMPTOM_FULL || e->plan.reason == SYMPTOM_QUOTA;
-    return lacks_room && kind_has_pods(t->kind) && object_wanted_pods(t->present) &&
+    if (e->plan.reason != SYMPTOM_FULL && e->plan.reason != SYMPTOM_QUOTA) return false;
+    /* Each of these objects costs a read of the log, which only the subject's own namespace is worth. */
+    if (!str_eq(t->ns, e->plan.subject->ns) || window_is_late(e->window, RESERVE_MS)) return false;
+    return kind_has_pods(t->kind) && object_wanted_pods(t->present) &&
            !status_condition_is_true(t->present->status, "Complete");
 }
 

@@ -8,8 +8,19 @@ enum { SIBLINGS_MAX = 200 };
 struct controllers {
     struct analysis *analysis;
     struct timelines workloads, accounts;
+    /* Those of the workloads that have written a status or finalizers, as opposed to only deploying the objects. */
+    struct timelines keepers;
     struct str last_user; /* The same user usually writes many times in a row. */
+    bool is_keeper;       /* This describes the writer that is being added. */
 };
+
+static void add_workload(struct controllers *c, struct timeline *t)
+{
+    /* A Job is meant to end, so its absence explains nothing. */
+    bool runs_once = t->kind == kind_pod || t->kind == kind_job;
+    timelines_add(&c->workloads, t);
+    if (c->is_keeper && !runs_once) timelines_add(&c->keepers, t);
+}
 
 /* A program that has no ServiceAccount of its own, or no audit log that shows it, is known only by its name. */
 static void add_namesakes(struct controllers *c, struct str program, struct str ns)
@@ -19,52 +30,55 @@ static void add_namesakes(struct controllers *c, struct str program, struct str 
     window_each_named(t, w, program)
         if (kind_is_workload(t->kind) && (!ns.n || str_eq(t->ns, ns))) {
             symptoms_examine(c->analysis->all, t->ns);
-            timelines_add(&c->workloads, t);
+            add_workload(c, t);
         }
 }
 
-static void add_writer(struct controllers *c, const struct past_event *e)
+static void add_writer(struct controllers *c, const struct past_event *e, bool is_keeper)
 {
     struct window *w = c->analysis->window;
     struct str name = text_after(e->txn.user, ACCOUNT_PREFIX), ns,
                manager = event_automatic_manager(e);
     struct mp pod;
-    if (str_eq(e->txn.user, c->last_user)) return;
+    if (str_eq(e->txn.user, c->last_user) && (c->is_keeper || !is_keeper)) return;
     c->last_user = e->txn.user;
+    c->is_keeper = is_keeper;
     if (!str_split(&name, ':', &ns) || !ns.n) {
         add_namesakes(c, manager.n ? manager : e->txn.user, ALL_NAMESPACES);
         return;
     }
     bool is_used = false;
     symptoms_examine(c->analysis->all, ns);
-    timelines_add(&c->accounts, window_timeline(w, kind_serviceaccount, ns, name));
+    if (is_keeper) timelines_add(&c->accounts, window_timeline(w, kind_serviceaccount, ns, name));
     window_each_workload(workload, pod, w, ns, e->revision) {
         if (!str_eq(pod_account(pod), name)) continue;
-        timelines_add(&c->workloads, workload);
+        add_workload(c, workload);
         is_used = true;
     }
     if (!is_used) add_namesakes(c, name, ns);
 }
 
-static bool is_by_controller(const struct object_change *change)
-{
-    if (event_is_by_program(change->event)) return true;
-    if (!change->of->kind->custom || !change->before || !change->after) return false;
-    /* An operator that runs under a person's name still gives itself away by writing the status. */
-    return past_is_origin(&change->event->txn, &change->event->event) &&
-           !mp_same(object_status_root(change->before), object_status_root(change->after));
-}
-
 static void add_writers(struct controllers *c, struct timeline *t)
 {
     struct window *w = c->analysis->window;
-    for (size_t i = 0; i < timeline_fold(w, t); i++)
-        if (is_by_controller(&t->changes[i])) add_writer(c, t->changes[i].event);
+    for (size_t i = 0; i < timeline_fold(w, t); i++) {
+        const struct object *before = t->changes[i].before, *after = t->changes[i].after;
+        const struct past_event *e = t->changes[i].event;
+        bool reports =
+            before && after && !mp_same(object_status_root(before), object_status_root(after));
+        bool finalizes = before && !mp_same(object_field(before, "metadata.finalizers"),
+                                            object_field(after, "metadata.finalizers"));
+        /* An operator that runs under a person's name still gives itself away by writing the status. */
+        bool is_operator = reports && t->kind->custom && past_is_origin(&e->txn, &e->event);
+        if (is_operator || event_is_by_program(e)) add_writer(c, e, reports || finalizes);
+    }
 }
 
 /* The object itself remembers the programs that wrote its status or a finalizer before the window. */
 static void add_field_managers(struct controllers *c, const struct object *o)
 {
+    c->is_keeper = true;
+    c->last_user = (struct str){0};
     mp_path_each(it, object_root(o), "metadata.managedFields")
         if (mp_is(mp_get(it.value, "subresource"), "status") ||
             mp_has_member(it.value, "f:finalizers", NULL))
@@ -78,11 +92,11 @@ static void find_controllers(struct controllers *c, struct timeline *object, boo
     add_writers(c, object);
     if (!object->kind->custom) return;
     window_each(t, w, object->kind, object->ns) add_writers(c, t);
-    if (c->workloads.count || !is_silent) return;
+    if (c->keepers.count || !is_silent) return;
     add_field_managers(c, timeline_at(w, object, w->end.revision));
     window_load(w, ALL_NAMESPACES);
     window_each(t, w, object->kind, ALL_NAMESPACES)
-        if (!c->workloads.count && siblings++ < SIBLINGS_MAX) add_writers(c, t);
+        if (!c->keepers.count && siblings++ < SIBLINGS_MAX) add_writers(c, t);
 }
 
 /* Returns the change since which the object has been deleted or, if it is a workload, has wanted no pods, or NULL. */
@@ -130,10 +144,10 @@ static void suspect_removals(const struct controllers *c, uint64_t until)
 {
     struct analysis *a = c->analysis;
     bool any_runs = false;
-    for (unsigned i = 0; i < c->workloads.count; i++)
-        any_runs |= object_wanted_pods(timeline_at(a->window, c->workloads.items[i], until)) > 0;
-    for (unsigned i = 0; i < c->workloads.count && !any_runs; i++) {
-        struct timeline *t = c->workloads.items[i];
+    for (unsigned i = 0; i < c->keepers.count; i++)
+        any_runs |= object_wanted_pods(timeline_at(a->window, c->keepers.items[i], until)) > 0;
+    for (unsigned i = 0; i < c->keepers.count && !any_runs; i++) {
+        struct timeline *t = c->keepers.items[i];
         suspect_add(a, stopping_change(a->window, t, until),
                     link_via(a, FACT_NEEDED, "it stopped its controller, %s", t));
     }
@@ -175,6 +189,6 @@ void follow_controller(struct analysis *a, bool is_silent)
         compare_workload(a, c.workloads.items[i], s->good,
                          LINK(FACT_RELATED, "it changed the controller of the object"));
     if (!is_silent) return;
-    if (!c.workloads.count) suspect_by_name(a, until);
+    if (!c.keepers.count) suspect_by_name(a, until);
     if (!analysis_found(a, FACT_NEEDED, 0)) suspect_removals(&c, until);
 }

@@ -198,7 +198,7 @@ static fact_set rule_facts(const struct experiment *e, const struct results *r,
         /* Undoing an edit shows that the earlier limit was enough, whereas no limit at all always is. */
         return c->before ? if_guilty : FACT_INPUT | FACT_POSSIBLE;
     case HINDSIGHT_UNKNOWN:
-        return if_guilty ? if_guilty : FACT_NEEDED;
+        return (if_guilty ? if_guilty : FACT_NEEDED) | FACT_UNCERTAIN;
     case HINDSIGHT_FAILED:
         break;
     }

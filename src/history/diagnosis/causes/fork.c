@@ -4,6 +4,7 @@
 #include "history/diagnosis/causes/analysis.h"
 #include "history/sandbox/simulation/simulation.h"
 #include "history/versions/revert.h"
+#include "kube/references/references.h"
 #include "proto/object/edit.h"
 #include "proto/object/object_fields.h"
 #include "proto/object/pod_claims.h"
@@ -130,6 +131,23 @@ static bool is_copied(struct fork *f, struct timeline *t)
             !timelines_have(&f->removed, timeline_workload(f->window, t)));
 }
 
+/* A later version of the subject may name objects that were created with it, such as its ServiceAccount. An object
+ * that had been deleted stays so, because that may be the very change that is tried. */
+static void put_newer_reference(void *fork, const struct named_reference *r)
+{
+    struct fork *f = fork;
+    const struct kind *kind = kind_builtin_by_key(str_of(r->resource));
+    if (!kind || !fork_holds(kind)) return;
+    struct timeline *t = window_timeline(f->window, kind, f->plan->subject->ns, r->name);
+    const struct object *o = timeline_at(f->window, t, f->window->end.revision);
+    if (!o || !timeline_fold(f->window, t) || t->first ||
+        t->changes->event->revision <= f->plan->revision)
+        return;
+    if (world_get(f->world, kind, o->id->ns, t->name)) return;
+    put_copy(f, o, object_contents(f->window, o), false);
+    references_each(kind->key, object_root(o), put_newer_reference, f);
+}
+
 static void copy_state(struct fork *f)
 {
     struct window *w = f->window;
@@ -149,7 +167,7 @@ static void copy_state(struct fork *f)
             window_load_state(w, f->namespaces.items[i]->ns, f->plan->revision);
     if (f->plan->with_all_pods) window_load_state(w, ALL_NAMESPACES, f->plan->revision);
     const struct object *demand = f->plan->demand;
-    if (demand) put_copy(f, demand, object_root(demand), true);
+
     for (struct timeline *t = w->all; t; t = t->next) {
         if (demand && t == subject) continue;
         const struct object *o = is_copied(f, t) ? version_to_copy(f, t) : NULL;
@@ -160,6 +178,9 @@ static void copy_state(struct fork *f)
         if (is_own_pod && (f->plan->replaces_pods || !pod_is_ready(o))) continue;
         put_copy(f, o, object_contents(w, o), false);
     }
+    if (!demand) return;
+    put_copy(f, demand, object_root(demand), true);
+    references_each(subject->kind->key, object_root(demand), put_newer_reference, f);
 }
 
 /* --- the outcome --- */

@@ -4,7 +4,7 @@
  * is to blame only if the subject could not have worked under it even then. Otherwise the room was taken since. */
 #include "history/diagnosis/causes/experiment.h"
 
-/* The subject must both get its pods anew and, with the old ones still running, roll out. */
+/* The subject must both get all its pods again and, with the old ones still running, roll out. */
 static struct fork_outcome try_at(const struct experiment *e, const struct object_change *c,
                                   const struct object *demand)
 {
@@ -14,8 +14,8 @@ static struct fork_outcome try_at(const struct experiment *e, const struct objec
     plan.demand = demand;
     plan.replaces_pods = has_pods;
     if (window_is_late(e->window, RESERVE_MS)) return (struct fork_outcome){0};
-    struct fork_outcome anew = fork_run(e->window, &plan);
-    if (!anew.recovery || !has_pods) return anew;
+    struct fork_outcome replaced = fork_run(e->window, &plan);
+    if (!replaced.recovery || !has_pods) return replaced;
     plan.replaces_pods = false;
     plan.restarts = !demand && kind_is_workload(plan.subject->kind);
     return fork_run(e->window, &plan);

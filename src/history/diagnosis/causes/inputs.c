@@ -302,17 +302,19 @@ static void compare_configs(struct comparison c, uint64_t good)
         compare_versions(&c, configs.items[i], examine_config);
 }
 
-/* Returns whether the text has one of the variables that a Service gives to pods. */
-static bool names_service_link(struct str text, struct str service)
+/* Returns whether the text has one of the variables that a Service gives to a pod that does not set it. */
+static bool names_service_link(struct str text, struct str service, struct mp pod)
 {
     mem_auto char *prefix = mem_printf("%.*s_", STR_ARGS(service));
     for (char *at = prefix; *at; at++) *at = *at == '-' ? '_' : (char)toupper((unsigned char)*at);
     for (struct str word; text_next_word(&text, "_", &word);) {
         struct str rest = str_starts(word, prefix) ? text_after(word, prefix) : (struct str){0};
-        if (str_is(rest, "PORT") || str_is(rest, "SERVICE_HOST") ||
-            str_starts(rest, "SERVICE_PORT") ||
-            (str_starts(rest, "PORT_") && text_has(rest, "TCP|UDP")))
-            return true;
+        bool is_link = str_is(rest, "PORT") || str_is(rest, "SERVICE_HOST") ||
+                       str_starts(rest, "SERVICE_PORT") ||
+                       (str_starts(rest, "PORT_") && text_has(rest, "TCP|UDP"));
+        if (!is_link) continue;
+        mem_auto char *name = mem_strndup(word.p, word.n);
+        if (!mp_has_member(mp_get(pod, "spec"), "name", name)) return true;
     }
     return false;
 }
@@ -328,13 +330,14 @@ static fact_set examine_service_link(const struct comparison *c, const struct ch
     struct str address =
         mp_str(object_field(is_deleted ? f->change->before : f->change->after, "spec.clusterIP"));
     if (!is_deleted && !str_is(f->path, "(created)")) return 0;
-    if (!mp_bool(mp_path(p->pod, "spec.enableServiceLinks"), true) || str_is(address, "None"))
-        return 0;
+    if (!mp_bool(mp_path(p->pod, "spec.enableServiceLinks"), true)) return 0;
+    if (!address.n || str_is(address, "None")) return 0;
     mem_auto char *value = mem_printf("tcp://%.*s:", STR_ARGS(address));
-    if (reads_log && (names_service_link(a->errors, t->name) || text_has(a->errors, value)))
+    if (reads_log && (names_service_link(a->errors, t->name, p->pod) || text_has(a->errors, value)))
         return FACT_NAMED;
-    if (reads_log && is_deleted && names_service_link(a->last_words, t->name)) return FACT_NAMED;
-    if (names_service_link(p->text, t->name)) return FACT_USED;
+    if (reads_log && is_deleted && names_service_link(a->last_words, t->name, p->pod))
+        return FACT_NAMED;
+    if (names_service_link(p->text, t->name, p->pod)) return FACT_USED;
     if (!is_deleted)
         return reads_log && text_has(a->log, value) ? FACT_MENTIONED | FACT_UNEXPLAINED : 0;
     /* The image may read the variables, which shows only in a new pod that exits without another explanation. */

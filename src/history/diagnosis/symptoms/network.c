@@ -298,7 +298,9 @@ void compare_connections(struct symptoms *all, struct timeline *workload)
 
 /* The clients of which a Service must keep at least one. A proxy is recognized by its name or namespace. */
 enum audience { AUDIENCE_OUTSIDE, AUDIENCE_PROXIES, AUDIENCE_ANY, AUDIENCES };
-#define PROXY_NAMES "ingress|gateway|ingressgateway|traefik|envoy|contour|haproxy|kong"
+#define PROXY_NAMES                                                                                \
+    "ingress|gateway|ingressgateway|apigateway|eastwestgateway|kgateway|traefik|envoy|contour|"    \
+    "haproxy|kong"
 
 static bool audience_connects(struct symptoms *all, enum audience audience,
                               struct timeline *service, struct timeline *workload,

@@ -67,8 +67,9 @@ struct timeline *symptom_healthy_pod(struct window *w, const struct symptom *s)
     if (s->reason != SYMPTOM_CRASH || !s->container.n) return NULL;
     window_index_namespace(w, s->subject->ns);
     for (struct timeline *t = s->subject->first_pod; t; t = t->next_pod) {
-        const struct object *pod =
-            t->present ? unless_deleted(timeline_at(w, t, w->end.revision)) : NULL;
+        size_t count = t->events.count;
+        if (count ? t->events.items[count - 1].event.type == EVENT_REMOVED : !t->present) continue;
+        const struct object *pod = unless_deleted(timeline_at(w, t, w->end.revision));
         if (!pod || !pod_is_ready(pod)) continue;
         const struct symptom *failure = s;
         while (failure && failure->source != t) failure = failure->others;

@@ -84,7 +84,7 @@ static inline bool symptom_is_of_pods(const struct symptom *s)
 /* Stores up to `max` observations, one for each pod, and returns the number of pods. Those that still fail come first,
  * and deleted ones last. While the symptom lasts, deleted pods count only if no other is left. */
 size_t symptom_pods(const struct symptom *s, const struct symptom **out, size_t max);
-/* Returns a ready pod of the workload whose container has crashed, or NULL. Its log shows what a healthy start prints. */
+/* Returns a ready pod of the workload whose container has crashed, or NULL. Its log shows how a healthy one starts. */
 struct timeline *symptom_healthy_pod(struct window *w, const struct symptom *s);
 /* Appends a description such as "Deployment web: 2 pods not ready". */
 void symptom_put_text(struct window *w, const struct symptom *s, bool may_see_named,

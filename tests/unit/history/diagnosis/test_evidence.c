@@ -415,6 +415,19 @@ static void a_deleted_service_counts_only_if_the_pods_get_its_variables(void **s
     expect_verdict(&s, "crash", "mallory");
 }
 
+static void a_variable_that_the_pod_sets_is_no_service_link(void **state)
+{
+#define SETS_PORT "'args':['$(DB_PORT)'],'env':[{'name':'DB_PORT','value':'1'}]"
+    struct fixture s = fixture_new(*state);
+    write_at(&s, 0, "setup", EVENT_CREATED, kind_service, "db",
+             "{'spec':{'clusterIP':'10.0.0.9'}}");
+    write_at(&s, 0, "setup", EVENT_CREATED, kind_statefulset, "web", SET(SETS_PORT));
+    start_pod(&s, 0, "web-0", POD(SETS_PORT), WELL);
+    write_at(&s, LATELY, "irene", EVENT_REMOVED, kind_service, "db", NULL);
+    RELEASE(&s, LATELY + MINUTE, "ivan", SETS_PORT, ENDED("'exitCode':1"));
+    expect_verdict(&s, "crash", NULL);
+}
+
 static void a_release_is_not_accused_of_a_server_in_any_wording(void **state)
 {
     struct fixture s = shop_new(state, SET(IMAGE("a")), POD(IMAGE("a")));
@@ -484,6 +497,7 @@ int main(void)
         on_log(an_error_may_name_a_flag_without_its_dashes),
         on_log(a_bad_status_at_the_start_does_not_hide_a_later_change),
         on_log(text_that_is_not_recognized_accuses_nobody),
+        on_log(a_variable_that_the_pod_sets_is_no_service_link),
         on_log(last_words_count_unless_a_healthy_start_has_them),
         on_log(a_limit_of_its_own_is_told_from_a_full_node),
         on_log(a_deleted_service_counts_only_if_the_pods_get_its_variables),
