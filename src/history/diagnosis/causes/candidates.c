@@ -31,21 +31,29 @@ double added_requests(const struct experiment *e, const struct object_change *c)
     return totals[1] - totals[0];
 }
 
-/* Returns the oldest pod of a CronJob that was active at the onset, and for far longer than the last completed one
- * took, or NULL. */
+/* Returns whether a pod has existed, or has been running, for far longer than the completed one. The first includes
+ * pods that never start, and the second leaves out the time that a kubelet needs for any pod. */
+static bool outlasts(const struct experiment *e, struct timeline *t, const struct object *pod,
+                     struct pod_run done)
+{
+    struct window *w = e->window;
+    const struct object *last = timeline_at(w, t, w->end.revision);
+    struct instant until = last && pod_is_active(last) ? w->end : e->analysis->symptom->from;
+    int64_t usual_age_ms = done.ready.ms + done.ms - done.pod->id->created_s * SECOND_MS;
+    if (until.ms - pod->id->created_s * SECOND_MS > 2 * usual_age_ms + BRIEF_MS) return true;
+    return pod_last_run(w, t, pod, until).ms > 2 * done.ms + PROMPT_MS;
+}
+
+/* Returns the oldest pod of a CronJob that was active at the onset and outlasts the last completed one, or NULL. */
 static const struct object *first_lingering_pod(const struct experiment *e,
                                                 struct timeline *cron_job, struct pod_run done)
 {
     const struct symptom *s = e->analysis->symptom;
     const struct object *first = NULL;
     if (!done.worked) return NULL;
-    int64_t usual_ms = done.ready.ms + done.ms - done.pod->id->created_s * SECOND_MS;
     for (struct timeline *t = cron_job->first_pod; t; t = t->next_pod) {
         const struct object *pod = timeline_at(e->window, t, s->from.revision);
-        if (!pod || !pod_is_active(pod) || !pod->node) continue;
-        const struct object *last = timeline_at(e->window, t, e->window->end.revision);
-        int64_t active_until_ms = last && pod_is_active(last) ? e->window->end.ms : s->from.ms;
-        if (active_until_ms - pod->id->created_s * SECOND_MS <= 2 * usual_ms + BRIEF_MS) continue;
+        if (!pod || !pod_is_active(pod) || !pod->node || !outlasts(e, t, pod, done)) continue;
         if (!first || pod->id->created_revision < first->id->created_revision) first = pod;
     }
     return first;
