@@ -296,3 +296,67 @@ def template_label_after_stricter_selector(s: Stage) -> None:
     s.culprit.edit_template("deploy/web", metadata={"labels": {"part": "store"}})
     s.blame(s.culprit, "deploy/web")
     s.fails(lambda: s.unready("deploy/edge"))
+
+
+@incident("deploy/web")
+def usual_job_meets_scale_up(s: Stage) -> None:
+    """A scale-up exceeds the quota while a Job of the usual length runs, whose schedule was changed before."""
+    install(s, manifest("quota/pods", spec={"hard": {"pods": "3"}}), app(s, "deploy/web"))
+    image = s.images.push("report", "1.0.0", "exec sleep 50")
+    s.owner.create(manifest("cronjob/report", spec={"schedule": "0 0 1 1 *",
+                                                    "jobTemplate": {"spec": job_spec("report", image)}}))
+    s.colleague().patch("cronjob/report", spec={"schedule": "* * * * *"})
+    bookkeeping(s, "deploy/web")
+    harmless_release(s, "deploy/web")
+    wait(lambda: s.admin.get("cronjob/report")["status"]["active"], "a run")
+    s.culprit.scale("deploy/web", 3)
+    s.blame(s.culprit, "deploy/web")
+    s.fails(lambda: s.warned("exceeded quota"))
+
+
+@incident("deploy/web")
+def new_account_meets_full_quota(s: Stage) -> None:
+    """A quota is lowered with room to spare, a neighbor fills it, and a new application with its own account fails."""
+    install(s, manifest("quota/pods", spec={"hard": {"pods": "9"}}), app(s, "deploy/batch"))
+    s.colleague().patch("quota/pods", spec={"hard": {"pods": "4"}})
+    bookkeeping(s, "deploy/batch", "quota/pods")
+    s.culprit.scale("deploy/batch", 4)
+    s.blame(s.culprit, "deploy/batch")
+    s.healthy("deploy/batch")
+    s.owner.create(manifest("sa/web"), app(s, "deploy/web", pod={"serviceAccountName": "web"}))
+    s.fails(lambda: s.warned("exceeded quota"))
+
+
+@incident("bucket/assets")
+def deploy_job_is_no_controller(s: Stage) -> None:
+    """The Job that deployed an object is cleaned up. The object's operator runs outside the cluster, and is gone."""
+    s.define("Bucket", "storage.corp.example/v1")
+    robot = s.robot("ci", "deployer")
+    spec = job_spec("deploy", s.images.push("deploy", "1.0.0", "exec sleep 5"))
+    spec["template"]["spec"]["serviceAccountName"] = "deployer"
+    s.owner.create(manifest("ci/job/deploy", spec=spec))
+    robot.create(manifest("bucket/assets", {"finalizers": ["storage.corp.example/cleanup"]}, spec={}))
+    s.colleague().delete("ci/job/deploy")
+    bookkeeping(s, "ns/ci", "ns/shop")
+    s.colleague().delete("bucket/assets")
+    time.sleep(35)
+    s.fails(lambda: s.admin.get("bucket/assets")["metadata"]["deletionTimestamp"])
+
+
+@incident("ns/review")
+def other_tenants_operator_stops_later(s: Stage) -> None:
+    """A namespace already hangs on a removed operator when another tenant removes its own operator for that kind."""
+    s.define("Bucket", "storage.corp.example/v1")
+    robot = s.robot("platform", "keeper")
+    finalizers = {"finalizers": ["storage.corp.example/cleanup"]}
+    install(s, app(s, "storage/deploy/bucket-operator"), app(s, "platform/deploy/keeper"),
+            manifest("review/bucket/assets", finalizers, spec={}), manifest("platform/bucket/logs", spec={}))
+    robot.set_status("platform/bucket/logs", phase="Bound")
+    s.culprit.delete("storage/deploy/bucket-operator")
+    s.blame(s.culprit, "storage/deploy/bucket-operator")
+    bookkeeping(s, "ns/review", "ns/storage")
+    s.colleague().delete("ns/review")
+    time.sleep(30)
+    s.colleague().delete("platform/deploy/keeper")
+    time.sleep(10)
+    s.fails(lambda: s.condition("ns/review", "NamespaceFinalizersRemaining") == "True")

@@ -10,8 +10,9 @@ struct controllers {
     struct timelines workloads, accounts;
     /* Those of the workloads that have written a status or finalizers, as opposed to only deploying the objects. */
     struct timelines keepers;
-    struct str last_user; /* The same user usually writes many times in a row. */
-    bool is_keeper;       /* This describes the writer that is being added. */
+    bool knows_own_keeper; /* Otherwise, the keepers are those of objects in other namespaces. */
+    struct str last_user;  /* The same user usually writes many times in a row. */
+    bool is_keeper;        /* This describes the writer that is being added. */
 };
 
 static void add_workload(struct controllers *c, struct timeline *t)
@@ -90,10 +91,13 @@ static void find_controllers(struct controllers *c, struct timeline *object, boo
     struct window *w = c->analysis->window;
     unsigned siblings = 0;
     add_writers(c, object);
+    c->knows_own_keeper = c->keepers.count > 0;
     if (!object->kind->custom) return;
     window_each(t, w, object->kind, object->ns) add_writers(c, t);
-    if (c->keepers.count || !is_silent) return;
-    add_field_managers(c, timeline_at(w, object, w->end.revision));
+    if (!c->keepers.count && is_silent)
+        add_field_managers(c, timeline_at(w, object, w->end.revision));
+    c->knows_own_keeper = c->keepers.count > 0;
+    if (c->knows_own_keeper || !is_silent) return;
     window_load(w, ALL_NAMESPACES);
     window_each(t, w, object->kind, ALL_NAMESPACES)
         if (!c->keepers.count && siblings++ < SIBLINGS_MAX) add_writers(c, t);
@@ -122,6 +126,13 @@ static bool has_lost_permissions(const struct controllers *c, const struct sympt
            (sign && str_eq(other->type, sign->txn.user));
 }
 
+/* A controller that was still running when the object began to wait has had its chance. It may have been busy with the
+ * object, but it may as well be in charge of other objects only. */
+static fact_set facts_of_stop(const struct analysis *a, int64_t stopped_ms)
+{
+    return stopped_ms <= a->symptom->from.ms + PROMPT_MS ? FACT_NEEDED : FACT_RELATED;
+}
+
 static void inherit_from_controllers(const struct controllers *c, bool is_silent)
 {
     struct analysis *a = c->analysis;
@@ -133,9 +144,9 @@ static void inherit_from_controllers(const struct controllers *c, bool is_silent
                              link_via(a, other->minor ? FACT_INPUT : FACT_NEEDED,
                                       "its controller's %s has lost permissions", other->subject));
         else if (is_silent && is_down && timelines_have(&c->workloads, other->subject))
-            analysis_inherit(
-                a, other,
-                link_via(a, FACT_NEEDED, "its controller, %s, is not running", other->subject));
+            analysis_inherit(a, other,
+                             link_via(a, facts_of_stop(a, other->from.ms),
+                                      "its controller, %s, is not running", other->subject));
     }
 }
 
@@ -148,8 +159,10 @@ static void suspect_removals(const struct controllers *c, uint64_t until)
         any_runs |= object_wanted_pods(timeline_at(a->window, c->keepers.items[i], until)) > 0;
     for (unsigned i = 0; i < c->keepers.count && !any_runs; i++) {
         struct timeline *t = c->keepers.items[i];
-        suspect_add(a, stopping_change(a->window, t, until),
-                    link_via(a, FACT_NEEDED, "it stopped its controller, %s", t));
+        struct object_change *stop = stopping_change(a->window, t, until);
+        if (!stop) continue;
+        fact_set facts = facts_of_stop(a, stop->event->time_ms);
+        suspect_add(a, stop, link_via(a, facts, "it stopped its controller, %s", t));
     }
     for (unsigned i = 0; i < c->accounts.count && !a->verdict.count; i++) {
         struct timeline *t = c->accounts.items[i];
@@ -189,6 +202,6 @@ void follow_controller(struct analysis *a, bool is_silent)
         compare_workload(a, c.workloads.items[i], s->good,
                          LINK(FACT_RELATED, "it changed the controller of the object"));
     if (!is_silent) return;
-    if (!c.keepers.count) suspect_by_name(a, until);
     if (!analysis_found(a, FACT_NEEDED, 0)) suspect_removals(&c, until);
+    if (!c.knows_own_keeper && !analysis_found(a, FACT_NEEDED, 0)) suspect_by_name(a, until);
 }
