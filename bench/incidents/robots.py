@@ -33,7 +33,10 @@ def helm(s: Stage, user: User, release: str, version: str, *items: Json) -> None
     user.writes += 1
     after = user.get("secret/")
     records = [f"secret/{item['metadata']['name']}" for item in after["items"] if item["type"].startswith("helm.sh/")]
-    for ref in [*map(ref_of, items), *records]:
+    for ref in s.releases.get(release, set()) - set(map(ref_of, items)):
+        tenant.note_write(user.name, path_of(ref))
+    s.releases[release] = set(map(ref_of, items))
+    for ref in [*s.releases[release], *records]:
         tenant.note_write(user.name, path_of(ref), str(int(before) + 1), after["metadata"]["resourceVersion"])
 
 

@@ -97,6 +97,7 @@ class Stage:
         self.bystanders = ["kubernetes-admin"]  # Robots and commits that are innocent, unless they are blamed.
         self.causes: list[Cause] = []
         self.failed_object = ""
+        self.releases: dict[str, set[str]] = {}  # The objects of each Helm release.
         self.noise: dict[str, list[str]] = {}  # See Truth.noise.
         self.failure: Check | None = None
         self.stopped = threading.Event()
