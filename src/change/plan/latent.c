@@ -57,12 +57,7 @@ static const char *latent_restart(struct trial *t, struct simulation *fork,
     const struct object *o = w->object;
     if (t->key.kind == kind_cronjob && !mp_bool(object_field(o, "spec.suspend"), false)) {
         struct mp template = plan_without_deadline(t->planner, object_field(o, "spec.jobTemplate"));
-        doc_auto struct doc *job =
-            RECORD_DOC(FIELD_EDIT("metadata", mp_get(template, "metadata"),
-                                  FIELD_TEXT("name", plan_text(t->planner->memory, "%.*s-next-run",
-                                                               STR_ARGS(t->key.name))),
-                                  FIELD_OWNERS(o)),
-                       FIELD_COPY("spec", template));
+        doc_auto struct doc *job = simulation_next_job(o, template);
         return writes_try(t->planner, fork, (struct object_key){kind_job, .ns = t->key.ns},
                           (struct simulation_call){"POST", .body = doc_root(job)});
     }

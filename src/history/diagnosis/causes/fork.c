@@ -245,6 +245,19 @@ static bool fails_similarly(struct fork *f)
     return false;
 }
 
+/* The clock of a fork does not reach the next time of a schedule. */
+static void run_cron_job(struct fork *f, struct simulation *s)
+{
+    const struct timeline *t = f->plan->subject;
+    const struct object *o = world_get(f->world, kind_cronjob, istr_get(t->ns), t->name);
+    if (!o) return;
+    buf_auto struct buf response = BUF_INIT;
+    doc_auto struct doc *job = simulation_next_job(o, object_field(o, "spec.jobTemplate"));
+    mem_auto char *path = mem_printf("/apis/batch/v1/namespaces/%.*s/jobs", STR_ARGS(t->ns));
+    simulation_request(s, (struct simulation_call){"POST", path, .body = doc_root(job)}, &response);
+    simulation_settle(s);
+}
+
 struct fork_outcome fork_run(struct window *w, const struct fork_plan *plan)
 {
     struct fork f = {w, plan, .world = world_new(w->describer->log->cluster)};
@@ -262,6 +275,7 @@ struct fork_outcome fork_run(struct window *w, const struct fork_plan *plan)
         return outcome;
     }
     simulation_settle(s);
+    if (plan->subject->kind == kind_cronjob) run_cron_job(&f, s);
     if (!window_is_late(w, 0) && !s->is_exhausted) {
         outcome.recovery = recovery_of(&f);
         outcome.has_symptom = !outcome.recovery && fails_similarly(&f);

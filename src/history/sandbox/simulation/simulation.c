@@ -5,6 +5,8 @@
 #include "actors/scheduler/scheduler.h"
 #include "base/clock.h"
 #include "base/mem.h"
+#include "proto/object/edit.h"
+#include "proto/object/object_fields.h"
 
 /* The clock advances in steps that double. A complete fork outwaits the longest backoff of a controller, whereas a
  * diagnosis, which needs many forks, also stops after BRIEF_STEPS_MAX. */
@@ -129,4 +131,12 @@ void simulation_settle(struct simulation *s)
         if (changed != world_changed(s->world, kind_pod)) quiet = 0;
         s->world->time_ms += FIRST_STEP_MS << quiet;
     }
+}
+
+struct doc *simulation_next_job(const struct object *cron_job, struct mp template)
+{
+    mem_auto char *name = mem_printf("%.*s-next-run", STR_ARGS(object_name(cron_job)));
+    return RECORD_DOC(FIELD_EDIT("metadata", mp_get(template, "metadata"), FIELD_TEXT("name", name),
+                                 FIELD_OWNERS(cron_job)),
+                      FIELD_COPY("spec", template));
 }

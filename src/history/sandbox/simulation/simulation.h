@@ -49,6 +49,9 @@ void simulation_settle(struct simulation *s);
 /* Removes the object without a grace period, as the cluster's own components can. */
 void simulation_remove(struct simulation *s, const struct object *o);
 
+/* Returns the Job that a CronJob would create from this template at its next time. */
+struct doc *simulation_next_job(const struct object *cron_job, struct mp template);
+
 struct simulation_call {
     const char *method, *path;
     const char *content_type; /* The default is JSON. */
