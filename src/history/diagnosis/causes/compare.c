@@ -118,7 +118,7 @@ static bool fails_from_creation(const struct analysis *a, const struct object_ch
 {
     const struct symptom *s = a->symptom;
     if (s->good || kind_has_pods(s->subject->kind)) return false;
-    if (s->reason == SYMPTOM_IGNORED || s->reason == SYMPTOM_UNSEEN) return false;
+    if (s->reason == SYMPTOM_IGNORED || s->reason == SYMPTOM_UNSEEN || s->is_single) return false;
     if (s->to.revision && symptom_ms(a->window, s) < STARTING_MS) return false;
     return s->from.ms - creation->event->time_ms < PROMPT_MS;
 }

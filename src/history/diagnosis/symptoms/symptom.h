@@ -18,8 +18,9 @@ struct symptom {
     struct timeline *source;
     /* The message is from an Event, which the client must be allowed to see too. */
     bool from_event;
-    bool minor;    /* The symptom may be intended, or may still pass. */
-    bool doubtful; /* It may be no symptom at all, as with a pod that has just started. */
+    bool minor;     /* The symptom may be intended, or may still pass. */
+    bool is_single; /* It rests on one Event, so nothing shows that it has lasted. */
+    bool doubtful;  /* It may be no symptom at all, as with a pod that has just started. */
     const struct object *pod; /* The first pod that had the symptom. */
     struct str container;     /* The name of its failing container, if there is one. */
     uint64_t started;         /* The revision by which that container had started. */

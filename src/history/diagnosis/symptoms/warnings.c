@@ -89,6 +89,7 @@ static const struct warning *add_warning_run(struct symptoms *all, struct timeli
         s.text = "cannot create pods";
     } else {
         s.text = window_printf(w, "has the warning %.*s", STR_ARGS(s.type));
+        s.is_single = !repeats;
         s.minor = symptom_ms(w, &s) < LASTING_MS || text_has(s.type, "Ignored|NoPattern");
     }
     if (!s.to.revision || symptom_ms(w, &s) >= BRIEF_MS) symptoms_add(all, &s);
