@@ -14,7 +14,8 @@ struct pod_inputs {
     const struct object *good, *failing;   /* The two pods with their statuses, or NULL. */
     struct variable_difference *variables; /* How their environments differ. */
     struct str text;                       /* What pod_put_text gives for `pod`. */
-    bool is_script; /* It runs a shell script, so its text shows what it reads. */
+    bool is_initializing; /* An init container fails, so the others have not run yet. */
+    bool is_script;       /* It runs a shell script, so its text shows what it reads. */
     struct buf differing,
         explained; /* The paths at which the pods differ, and those that the template explains. */
 };
@@ -125,6 +126,7 @@ static fact_set examine_pod_field(const struct comparison *c, const struct chang
 {
     const struct pod_inputs *p = c->ctx;
     bool runs = !p->failing || is_container_failure(c->analysis->symptom);
+    if (p->is_initializing && path_has(f->path, "spec.containers")) return 0;
     if (path_has(f->path, "metadata"))
         return runs && f->change && is_passed_down(p, f->key) ? setting_facts(c, f, FACT_USED) : 0;
     if (runs && path_has(f->path, "env|envFrom")) {
@@ -257,7 +259,7 @@ static fact_set examine_key(const struct comparison *c, const struct changed_fie
     const struct pod_inputs *p = c->ctx;
     const struct symptom *s = c->analysis->symptom;
     const struct past_event *e = f->change->event;
-    struct key_use use = pod_key_use(p->pod, p->text, f->change->of, f->key);
+    struct key_use use = pod_key_use(p->pod, p->is_initializing, p->text, f->change->of, f->key);
     bool came_after_start = e->revision > p->started;
     /* A running container does not see changed variables, and it sees a changed file within MOUNT_MS. */
     if (!use.live && (!use.at_start || came_after_start)) return 0;
@@ -395,6 +397,15 @@ static void compare_digests(const struct comparison *c)
     }
 }
 
+/* A sidecar is none, because it runs beside the main containers. */
+static bool is_init_container(struct mp pod, struct str name)
+{
+    mp_path_each(it, pod, "spec.initContainers")
+        if (str_eq(value_str(it.value, "name"), name))
+            return !mp_is(mp_get(it.value, "restartPolicy"), "Always");
+    return false;
+}
+
 /* Compares with a working pod, or with all of the history if `good` has none. */
 static void compare_with(struct analysis *a, struct pod_run good, struct suspect link)
 {
@@ -408,6 +419,8 @@ static void compare_with(struct analysis *a, struct pod_run good, struct suspect
     if (!p.failing) p.failing = s->pod;
     a->worked_after = since;
     a->verdict.checked[CHECK_POD] = a->verdict.checked[CHECK_CONFIG] = true;
+    p.is_initializing =
+        is_container_failure(s) && !s->was_ready && is_init_container(p.pod, s->container);
     inputs_read_text(a, &p);
     object_each_difference(w, good.pod, s->pod, put_difference_path, &p.differing);
     if (good.pod) {

@@ -121,8 +121,8 @@ void pod_put_text(struct window *w, struct mp pod, struct str ns, uint64_t revis
 struct key_use {
     bool at_start, live, mentioned, as_file;
 };
-/* `t` is a ConfigMap or Secret, and an empty key stands for all of it. */
-struct key_use pod_key_use(struct mp pod, struct str text, const struct timeline *t,
+/* `t` is a ConfigMap or Secret, and an empty key stands for all of it. `only_init` leaves out the main containers. */
+struct key_use pod_key_use(struct mp pod, bool only_init, struct str text, const struct timeline *t,
                            struct str key);
 /* Adds the Services whose DNS names or addresses occur in the text. Other namespaces are loaded only if `loads`. */
 void text_add_services(struct window *w, struct str text, struct str ns, bool loads,

@@ -223,10 +223,12 @@ static void add_key_use(void *search, const struct named_reference *r)
     }
 }
 
-struct key_use pod_key_use(struct mp pod, struct str text, const struct timeline *t, struct str key)
+struct key_use pod_key_use(struct mp pod, bool only_init, struct str text, const struct timeline *t,
+                           struct str key)
 {
     struct key_search s = {.config = t, .text = text, .key = key};
     pod_each_container(c, mp_get(pod, "spec")) {
+        if (only_init && strcmp(c.field, "initContainers") != 0) continue;
         s.container = c.value;
         references_in_container(c.value, add_key_use, &s);
         mp_path_each(it, pod, "spec.volumes") {
