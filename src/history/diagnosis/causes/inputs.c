@@ -117,6 +117,7 @@ static fact_set examine_running_pod(const struct comparison *c, const struct cha
     fact_set facts = pod_field_facts(c, f);
     /* Another container of the pod reaches the failing one mainly through the ports that they share. */
     bool is_beside = path_has(f->path, "spec.containers") && path_container(f->path).n &&
+                     a->symptom->container.n &&
                      !str_eq(path_container(f->path), a->symptom->container);
     if (!facts || !is_beside || !(a->verdict.failure & ~FAILURE_PORT)) return facts;
     return (facts & ~(fact_set)FACT_USED) | FACT_POSSIBLE;
