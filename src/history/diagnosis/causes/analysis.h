@@ -121,6 +121,9 @@ void follow_agent(struct analysis *a, struct timeline *agent, uint64_t since, fa
 /* Adds the suspects of the controllers of the symptom's source. `is_silent` means that they have not acted, as opposed
  * to having reported a failure. */
 void follow_controller(struct analysis *a, bool is_silent);
+/* Adds the suspects of the controllers that opened the readiness gates of `good`, a pod that worked. */
+void follow_gates(struct analysis *a, const struct object *good);
+bool pods_share_volume(const struct object *one, const struct object *other);
 /* Adds suspects that act through the node of the failing pod, with changes after the revision `since`. */
 void follow_node(struct analysis *a, struct pod_run good, uint64_t since);
 

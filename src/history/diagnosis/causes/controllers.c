@@ -191,6 +191,33 @@ static void suspect_by_name(struct analysis *a, uint64_t until)
     }
 }
 
+static bool opens_gate(const struct object_change *c)
+{
+    if (!c->before || !c->after) return false;
+    mp_each(it, object_field(c->after, "spec.readinessGates")) {
+        mem_auto char *type = mem_printf("%.*s", STR_ARGS(value_str(it.value, "conditionType")));
+        if (status_condition_is_true(c->after->status, type) &&
+            !status_condition_is_true(c->before->status, type))
+            return true;
+    }
+    return false;
+}
+
+void follow_gates(struct analysis *a, const struct object *good)
+{
+    struct window *w = a->window;
+    struct controllers c = {.analysis = a, .is_keeper = true};
+    uint64_t until = a->symptom->to.revision ? a->symptom->to.revision : w->end.revision;
+    struct timeline *t = window_timeline(w, kind_pod, a->symptom->subject->ns, object_name(good));
+    for (size_t i = 0; i < timeline_fold(w, t); i++) {
+        const struct object_change *change = &t->changes[i];
+        if (opens_gate(change)) add_writer(&c, change->event, true);
+    }
+    inherit_from_controllers(&c, true);
+    if (!analysis_found(a, FACT_NEEDED, 0)) suspect_removals(&c, until);
+    if (!c.keepers.count) suspect_by_name(a, until);
+}
+
 void follow_controller(struct analysis *a, bool is_silent)
 {
     const struct symptom *s = a->symptom;

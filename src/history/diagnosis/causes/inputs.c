@@ -504,6 +504,8 @@ void compare_pods(struct analysis *a, struct pod_run good)
                                               : "the pods receive it"));
     if (is_container_failure(s))
         follow_dependencies(a, good);
+    else if (good.worked && s->reason == SYMPTOM_GATE)
+        follow_gates(a, good.pod);
     else if (good.worked && !analysis_found(a, FACT_INPUT, 0))
         follow_node(a, good, good.ready.revision);
     if (late.after_ms) compare_late(a, &late);

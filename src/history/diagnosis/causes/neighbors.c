@@ -27,7 +27,7 @@ static bool directory_contains(struct str outer, struct str inner)
            (inner.n == outer.n || inner.p[outer.n] == '/' || str_ends(outer, "/"));
 }
 
-static bool pods_share_volume(const struct object *one, const struct object *other)
+bool pods_share_volume(const struct object *one, const struct object *other)
 {
     mp_path_each(a, object_root(one), "spec.volumes")
         mp_path_each(b, object_root(other), "spec.volumes") {

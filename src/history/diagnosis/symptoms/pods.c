@@ -102,9 +102,10 @@ static struct failure pod_failure(struct window *w, const struct object *pod)
     struct mp ready = status_condition(pod->status, "Ready");
     if (pod_end_is_by_node(pod))
         return (struct failure){.reason = SYMPTOM_NODE, .message = STR("its node is not ready")};
-    struct failure worst = {.reason = SYMPTOM_PROBE};
+    /* A kubelet gives this reason only once all containers are ready. */
     if (mp_is(mp_get(ready, "reason"), "ReadinessGatesNotReady"))
-        worst.message = value_str(ready, "message");
+        return (struct failure){SYMPTOM_GATE, .message = value_str(ready, "message")};
+    struct failure worst = {.reason = SYMPTOM_PROBE};
     pod_each_status(it, pod) {
         struct failure f = container_failure(w, pod, it.value);
         int order = reason_compare(f.reason, worst.reason);
@@ -194,7 +195,7 @@ static int64_t first_probe_ms(const struct object *pod)
 static bool starts_as_usual(struct window *w, const struct symptom *s)
 {
     int64_t ms = symptom_ms(w, s);
-    if (s->reason != SYMPTOM_PROBE || ms < PROMPT_MS) return false;
+    if ((s->reason != SYMPTOM_PROBE && s->reason != SYMPTOM_GATE) || ms < PROMPT_MS) return false;
     const struct workload_record *record = workload_record(w, s->subject);
     unsigned own = s->to.revision && !s->replaced;
     return record->starts > own && ms < record->start_ms + record->start_ms / 2;
@@ -205,7 +206,8 @@ static bool grade_start(struct window *w, struct symptom *s)
 {
     int64_t ms = symptom_ms(w, s);
     bool has_ended = s->to.revision, is_silent = !s->message.n;
-    bool only_waits = is_silent || s->reason == SYMPTOM_PROBE || s->reason == SYMPTOM_CLAIM;
+    bool only_waits = is_silent || s->reason == SYMPTOM_PROBE || s->reason == SYMPTOM_CLAIM ||
+                      s->reason == SYMPTOM_GATE;
     int64_t unprobed_ms = first_probe_ms(s->pod) + (s->container.n ? BRIEF_MS : PROMPT_MS);
     s->doubtful = starts_as_usual(w, s) || (is_silent && !has_ended && ms < unprobed_ms);
     s->minor = only_waits && ms < (is_silent ? STARTING_MS : PROMPT_MS);
@@ -277,6 +279,15 @@ static bool may_have_failed(const struct timeline *t)
     return false;
 }
 
+/* Returns whether the pod no longer has the observed failure. A closed gate shows that its containers are ready. */
+static bool ends_observation(const struct symptom *s, enum symptom_reason now,
+                             const struct object *pod)
+{
+    if (now == SYMPTOM_NONE || pod->node != s->pod->node) return true;
+    if (now == SYMPTOM_GATE) return s->reason != SYMPTOM_GATE;
+    return (now == SYMPTOM_NODE) != (s->reason == SYMPTOM_NODE);
+}
+
 void find_pod_failures(struct symptoms *all, struct timeline *t)
 {
     struct window *w = all->window;
@@ -293,9 +304,7 @@ void find_pod_failures(struct symptoms *all, struct timeline *t)
             observation_end(all, &over, c->after);
         }
         if (pod_starts(c->after) > pod_starts(c->before)) started = c->event->revision;
-        bool open = s.reason != SYMPTOM_NONE;
-        if (open && (now.reason == SYMPTOM_NONE || c->after->node != s.pod->node ||
-                     (now.reason == SYMPTOM_NODE) != (s.reason == SYMPTOM_NODE))) {
+        if (s.reason != SYMPTOM_NONE && ends_observation(&s, now.reason, c->after)) {
             s.to = instant_of(c->event);
             observation_end(all, &s, c->after);
         }

@@ -71,6 +71,8 @@ struct reason_row {
       .traits = TRAIT_PODS | TRAIT_DECIDED | TRAIT_UNPLACED | TRAIT_CONTESTED | TRAIT_TRANSIENT,   \
       .fields = "requests|limits|resources|resourceClaims|default|defaultRequest|replicas|"        \
                 "priorityClassName|nodeSelector|affinity|strategy")                                \
+    X(GATE, .word = "readiness-gate", .of_pods = "held back by a readiness gate", .depth = 65,     \
+      .traits = TRAIT_PODS | TRAIT_TRANSIENT, .fields = "readinessGates")                          \
     X(IGNORED, .word = "not-reconciled", .depth = 200)                                             \
     X(IMAGE, .word = "image", .of_pods = "without an image", .depth = 20,                          \
       .traits = TRAIT_PODS | TRAIT_UNSTARTED,                                                      \
