@@ -131,6 +131,9 @@ void follow_node(struct analysis *a, struct pod_run good, uint64_t since);
 
 /* Undoes each change since `good` in a fork. Returns whether that found changes without which the symptom is gone. */
 bool experiment_run(struct analysis *a, uint64_t good);
+/* The subject's pods may be in the way of their successors, as with a host port. That shows only at the rollout after
+ * the one that brought the change, which is thus older than `good`. */
+bool experiment_behind_last_rollout(struct analysis *a, uint64_t good);
 /* A fork takes every container to work. Returns the symptom that shows otherwise for the subject's pods, or NULL. */
 struct symptom *failure_beyond_forks(struct analysis *a);
 

@@ -152,7 +152,7 @@ static bool outlives_good_pod(const struct experiment *e, const struct object_ch
 
 static void add_candidate(struct experiment *e, struct object_change *c, uint64_t good, size_t most)
 {
-    if (!c || e->count >= most) return;
+    if (!c || e->count >= most || (e->is_own && c->of != e->plan.subject)) return;
     if (c->event->revision <= good || c->event->revision > e->newest) return;
     if (e->newest != e->plan.revision && !outlives_good_pod(e, c)) return;
     for (size_t i = 0; i < e->count; i++)

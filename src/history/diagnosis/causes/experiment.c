@@ -318,3 +318,18 @@ bool experiment_run(struct analysis *a, uint64_t good)
             "no fork showed that one of the recent changes is the cause; see the message";
     return false;
 }
+
+bool experiment_behind_last_rollout(struct analysis *a, uint64_t good)
+{
+    struct window *w = a->window;
+    const struct symptom *s = a->symptom;
+    if (!good || s->reason != SYMPTOM_PLACEMENT || s->subject->kind != kind_deployment)
+        return false;
+    if (!text_has(s->message, "free ports|anti-affinity")) return false;
+    struct pod_run earlier = workload_last_run(w, s->subject, (struct instant){.revision = good});
+    if (!earlier.worked) return false;
+    struct experiment e = {a, w, .plan = {.subject = s->subject, .reason = s->reason},
+                           .is_own = true};
+    e.plan.with_all_pods = true;
+    return try_at_revision(&e, a->onset, earlier.pod->id->created_revision);
+}

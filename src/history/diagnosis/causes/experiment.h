@@ -11,6 +11,7 @@ struct experiment {
     struct fork_plan plan;
     struct object_change *suspects[SUSPECTS_MAX];
     size_t count;
+    bool is_own;     /* Only the changes of the subject itself are candidates. */
     uint64_t newest; /* Only changes up to this revision are candidates. */
     /* The results of the control runs, by `restarts` and `replaces_pods` of their plans. */
     struct {

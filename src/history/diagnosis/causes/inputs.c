@@ -157,6 +157,28 @@ static fact_set examine_size(const struct comparison *c, const struct changed_fi
     return a->log.n ? FACT_UNEXPLAINED : FACT_DIFFERS;
 }
 
+static bool deployment_surges(const struct object *o)
+{
+    struct mp surge = object_field(o, "spec.strategy.rollingUpdate.maxSurge");
+    if (mp_is(object_field(o, "spec.strategy.type"), "Recreate")) return false;
+    return mp_i64(surge, 1) && !mp_is(surge, "0%");
+}
+
+/* A rollout that has begun to overlap lets a new pod meet its predecessor on a volume. */
+static fact_set examine_strategy(const struct comparison *c, const struct changed_field *f)
+{
+    const struct pod_inputs *p = c->ctx;
+    const struct analysis *a = c->analysis;
+    if (!p->good || a->symptom->was_ready || !pods_share_volume(p->good, p->failing)) return 0;
+    if (deployment_surges(f->change->before) || !deployment_surges(f->change->after)) return 0;
+    struct timeline *old = window_timeline(a->window, kind_pod, p->ns, object_name(p->good));
+    if (!unless_deleted(timeline_at(a->window, old, a->onset))) return 0;
+    bool fits =
+        text_has_phrase(a->errors, "lock|locked|flock|in use|busy|temporarily unavailable") ||
+        text_has(a->symptom->message, "Multi-Attach");
+    return fits ? FACT_NAMED : FACT_POSSIBLE;
+}
+
 /* Returns whether a pod from before the change had the symptom at about the same time. */
 static bool older_pod_fails_too(const struct symptom *s, const struct object_change *c)
 {
@@ -175,6 +197,7 @@ static fact_set examine_template(const struct comparison *c, const struct change
     struct str path = is_pod && f->path.p[0] != '(' ? f->path : text_after(f->path, ".template.");
     if (!path.n) {
         if (path_has(f->path, "spec.replicas|parallelism")) return examine_size(c, f);
+        if (path_has(f->path, "spec.strategy")) return examine_strategy(c, f);
         bool starts =
             str_is(f->path, "(created)") || path_has(f->path, "spec.suspend|spec.schedule");
         return starts && !p->failing ? FACT_DIFFERS : 0;

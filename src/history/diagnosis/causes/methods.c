@@ -135,7 +135,7 @@ static bool experiment_with_rollouts(struct analysis *a, uint64_t good)
     const struct symptom *s = a->symptom;
     uint64_t earlier = analysis_revision_before(a, MOUNT_MS);
     bool was_preempted = false;
-    if (experiment_run(a, good)) return true;
+    if (experiment_run(a, good) || experiment_behind_last_rollout(a, good)) return true;
     analysis_each_symptom(other, a)
         was_preempted |= other->subject == s->subject && other->reason == SYMPTOM_PREEMPTED &&
                          symptom_overlaps(other, s->from, s->from);
