@@ -385,6 +385,12 @@ void compare_workload(struct analysis *a, struct timeline *workload, uint64_t go
     struct pod_run now = workload_last_run(w, workload, a->symptom->from);
     struct pod_run then = workload_last_run(w, workload, (struct instant){.revision = good});
     bool is_up = link.why && (now.goes_on || now.ready.ms + now.ms > a->symptom->from.ms);
+    /* A failure that began while a server restarted, and has outlasted that, is one with its new pod. */
+    if (link.facts & FACT_SERVER && !is_up && !a->symptom->to.revision) {
+        struct instant back = workload_next_success(w, workload, now.ready.revision);
+        is_up = back.revision > a->onset;
+        if (is_up) now = workload_last_run(w, workload, back);
+    }
     struct pod_inputs p = {timeline_template(w, workload, a->onset), workload->ns,
                            .started = is_up ? now.ready.revision : a->onset};
     /* A change that was still being rolled out at `good` had not reached the subject by then. */
