@@ -395,7 +395,12 @@ fact_set pod_field_facts(const struct comparison *c, const struct changed_field 
         buf_append(&fields, part.p, part.n);
     struct str path = buf_str(&fields);
     while (*row->phrases && !text_has_phrase(path, row->phrases)) row++;
-    if (is_own && s->pod && !is_container_failure(s)) return start_facts(s, f, path, *row->phrases);
+    bool has_not_started = is_own && s->pod && !is_container_failure(s);
+    /* The sandbox and the volumes in memory count against the limit of a pod too. */
+    if (has_not_started && s->reason == SYMPTOM_CONFIG && path_has(path, "resources") &&
+        c->analysis->verdict.failure & (FAILURE_MEMORY | FAILURE_DISK) && lowers_limit(f, "memory"))
+        return FACT_FITS;
+    if (has_not_started) return start_facts(s, f, path, *row->phrases);
     if (path_has(path, "resources")) return is_own ? limit_facts(c->analysis, f) : 0;
     if (text_has(path, "Probe")) return is_own ? probe_facts(c->analysis, f) : 0;
     if (path_has(path, "ports") && !is_own)
