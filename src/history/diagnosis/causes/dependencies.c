@@ -100,6 +100,10 @@ static void follow_access(struct analysis *a, struct timeline *workload, struct 
         /* follow_service covers the Services that the failing pods can no longer reach. */
         if (is_own && loss->subject->kind == kind_service) continue;
         if (good.worked && loss->from.ms < good.ready.ms) continue;
+        /* A permission that the pods have never had is missed only because they ask for more. */
+        if (is_own && good.worked && !s->was_ready && loss->reason == SYMPTOM_PERMISSIONS &&
+            !loss->trigger)
+            continue;
         if (!symptom_overlaps(loss, s->from, s->from)) continue;
         const char *why = window_printf(w, "%s %s", timeline_title(w, loss->subject), loss->text);
         if (loss->named) why = window_printf(w, "%s %s", why, timeline_title(w, loss->named));

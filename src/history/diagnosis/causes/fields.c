@@ -382,6 +382,13 @@ static fact_set start_facts(const struct symptom *s, const struct changed_field 
     return fits ? FACT_FITS : 0;
 }
 
+/* The roles of the cluster are all in its history. Unless one of them has changed, which counts for more, a new denial
+ * comes from a new request. */
+static bool is_denied_by_api(const struct analysis *a)
+{
+    return text_has(a->errors, "is forbidden: User") && text_has(a->errors, ACCOUNT_PREFIX);
+}
+
 fact_set pod_field_facts(const struct comparison *c, const struct changed_field *f)
 {
     const struct symptom *s = c->analysis->symptom;
@@ -410,5 +417,8 @@ fact_set pod_field_facts(const struct comparison *c, const struct changed_field 
     /* A program prints its own version, and a script its own text. */
     if (str_ends(path, ".image") || str_ends(path, ".command"))
         field.key = field.words = (struct str){0};
-    return field_facts(c, field, *row);
+    struct field_row own_row = *row;
+    if (is_own && str_ends(path, ".image") && is_denied_by_api(c->analysis))
+        own_row.fits |= FAILURE_DENIED;
+    return field_facts(c, field, own_row);
 }
