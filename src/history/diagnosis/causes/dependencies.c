@@ -120,6 +120,18 @@ static fact_set examine_contents(const struct comparison *c, const struct change
     return c->analysis->verdict.failure & FAILURES_LOCAL ? FACT_UNEXPLAINED : FACT_DIFFERS;
 }
 
+/* Compares the workload if it names the Service at this revision. */
+static void compare_client(struct analysis *a, struct timeline *client, struct timeline *service,
+                           uint64_t revision, uint64_t since, fact_set facts)
+{
+    struct timelines named = {0};
+    if (client == a->symptom->subject || window_is_late(a->window, 0)) return;
+    workload_add_services(a->window, client, revision, false, &named);
+    if (timelines_have(&named, service))
+        compare_workload(a, client, since,
+                         link_via(a, facts, "it added or changed another client of %s", service));
+}
+
 /* Another client can exhaust a server or change its data, as a migration does. */
 static void compare_other_clients(struct analysis *a, struct timeline *service, uint64_t since,
                                   fact_set facts)
@@ -128,21 +140,23 @@ static void compare_other_clients(struct analysis *a, struct timeline *service, 
     struct timelines namespaces = {
         {window_timeline(w, kind_namespace, ALL_NAMESPACES, service->ns)}, 1};
     struct mp pod;
+    /* Nearly every pod is a client of the API server, which protects itself against them. */
+    if (str_is(service->name, "kubernetes") && str_is(service->ns, "default")) return;
     if (!a->symptom->to.revision) window_load(w, ALL_NAMESPACES);
     analysis_each_change(u, a, since)
         if (u->of->ns.n && u->event->revision < a->onset)
             timelines_add(&namespaces,
                           window_timeline(w, kind_namespace, ALL_NAMESPACES, u->of->ns));
-    for (unsigned i = 0; i < namespaces.count; i++)
-        window_each_workload(client, pod, w, namespaces.items[i]->name, a->onset) {
-            struct timelines named = {0};
-            if (client == a->symptom->subject || window_is_late(w, 0)) continue;
-            workload_add_services(w, client, a->onset, false, &named);
-            if (timelines_have(&named, service))
-                compare_workload(
-                    a, client, since,
-                    link_via(a, facts, "it added or changed another client of %s", service));
-        }
+    for (unsigned i = 0; i < namespaces.count; i++) {
+        struct str ns = namespaces.items[i]->name;
+        window_each_workload(client, pod, w, ns, a->onset)
+            compare_client(a, client, service, a->onset, since, facts);
+        /* A server may also need a client that has stopped since, such as its replica. */
+        window_each_workload(client, pod, w, ns, since)
+            if (kind_is_workload(client->kind) && client->kind != kind_job &&
+                !object_wanted_pods(timeline_at(w, client, a->onset)))
+                compare_client(a, client, service, since, since, facts);
+    }
 }
 
 /* Compares a Service and the endpoints that users wrote for it. */
