@@ -67,7 +67,7 @@ bool change_loses_node(const struct object_change *c);
 /* Returns whether the change more than doubles the pods of a workload. */
 bool is_large_scale_up(const struct object_change *c);
 
-/* --- comparisons (compare.c, fields.c, inputs.c, dependencies.c, neighbors.c and controllers.c) --- */
+/* --- comparisons (compare.c, fields.c, inputs.c, dependencies.c, api_use.c, neighbors.c and controllers.c) --- */
 
 /* One field that a change touched, and that differs between the good and the bad version of its object. */
 struct changed_field {
@@ -112,6 +112,14 @@ fact_set pod_field_facts(const struct comparison *c, const struct changed_field 
 
 /* Adds suspects from the Services, permissions and certificates that the failing pods depend on. */
 void follow_dependencies(struct analysis *a, struct pod_run good);
+/* Examines an object of which nothing is known but that the failing pods depend on it. */
+examine_fn examine_contents;
+/* Adds suspects from the ServiceAccount, the kinds and the objects that the failing program gets from the API. */
+void follow_api_use(struct analysis *a, uint64_t since);
+/* Suspects the deletion of an object that existed at `since`. Whatever refers to its UID has lost it, even if it was
+ * created again. */
+void suspect_replacement(struct analysis *a, struct timeline *t, uint64_t since,
+                         struct suspect link);
 /* Adds the suspects of the symptoms that a Service had at the onset, unless they began before `good`. */
 void follow_service(struct analysis *a, struct timeline *service, uint64_t good, fact_set if_down);
 /* Returns FACT_SUDDEN if no input of the failing pods has changed, as far as the analysis has found. */

@@ -111,6 +111,18 @@ void compare_versions(const struct comparison *comparison, struct timeline *t, e
     buf_free(&c.net);
 }
 
+void suspect_replacement(struct analysis *a, struct timeline *t, uint64_t since,
+                         struct suspect link)
+{
+    size_t count = timeline_fold(a->window, t);
+    const struct object *known = unless_deleted(timeline_at(a->window, t, since));
+    for (struct object_change *c = t->changes; known && count--; c++) {
+        if (c->event->revision <= since || unless_deleted(c->after)) continue;
+        if (c->event->revision <= a->onset) suspect_add(a, c, link);
+        return;
+    }
+}
+
 /* --- objects of any kind --- */
 
 /* Returns whether an object without pods has had this failure from its start, and for longer than a start takes. */
@@ -183,6 +195,17 @@ static fact_set examine_reference(const struct comparison *c, const struct chang
     return str_starts(f->path, "data") && (is_removal || c->good) ? FACT_INPUT : FACT_RELATED;
 }
 
+/* A volume stays reserved for the UID of its claim, so a new claim that asks for the same one waits for ever. */
+static void compare_claim(struct analysis *a, struct timeline *claim, uint64_t good)
+{
+    struct str volume = mp_str(timeline_field(a->window, claim, good, "spec.volumeName"));
+    if (volume.n &&
+        str_eq(volume, mp_str(timeline_field(a->window, claim, a->onset, "spec.volumeName"))))
+        suspect_replacement(
+            a, claim, good,
+            link_via(a, FACT_NEEDED, "the volume is reserved for the earlier %s", claim));
+}
+
 /* Compares the objects in `used` and those that `value` refers to, and inherits from their symptoms. */
 static void compare_references(struct analysis *a, struct mp value, struct timelines *used,
                                uint64_t good)
@@ -196,6 +219,7 @@ static void compare_references(struct analysis *a, struct mp value, struct timel
 
         if (t == s->subject || (t->kind == kind_service && s->pod)) continue;
         compare_versions(&c, t, examine_reference);
+        if (t->kind == kind_pvc && s->reason == SYMPTOM_CLAIM) compare_claim(a, t, good);
         if (t->kind == kind_service) follow_service(a, t, 0, FACT_NEEDED);
         /* A claim leads on to its class and its volume, and a custom resource to whatever it refers to. */
         if (t->kind == kind_pvc || t->kind == kind_pv || t->kind->custom)

@@ -113,7 +113,7 @@ static void follow_access(struct analysis *a, struct timeline *workload, struct 
     }
 }
 
-static fact_set examine_contents(const struct comparison *c, const struct changed_field *f)
+fact_set examine_contents(const struct comparison *c, const struct changed_field *f)
 {
     if ((f->is_addition && text_has(f->path, "(created)|ports")) || str_starts(f->path, "metadata"))
         return 0;
@@ -298,17 +298,5 @@ void follow_dependencies(struct analysis *a, struct pod_run good)
     a->verdict.checked[CHECK_ACCESS] = true;
     if (!good.worked || analysis_found(a, FACT_NAMED | FACT_NEEDED, 0)) return;
     follow_node(a, good, since);
-    /* A program may read objects through the API, or be subject to them, which only its error shows. */
-    struct timelines named = {0};
-    for (struct str rest = a->errors, word; text_next_word(&rest, "-.", &word);)
-        window_each_named(t, a->window, word)
-            if (!kind_has_pods(t->kind) && t->kind != kind_service && t->kind != kind_endpoints &&
-                (!t->ns.n || str_eq(t->ns, s->subject->ns)) && !str_eq(word, s->subject->name) &&
-                !window_timeline(a->window, kind_service, s->subject->ns, word)->present &&
-                analysis_may_see(a, t))
-                timelines_add(&named, t);
-    const struct comparison c = {a, LINK(FACT_RELATED | FACT_MENTIONED, "the pods may read it"),
-                                 .good = since};
-    for (unsigned i = 0; i < named.count; i++)
-        compare_versions(&c, named.items[i], examine_contents);
+    follow_api_use(a, since);
 }

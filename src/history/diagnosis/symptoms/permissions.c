@@ -96,6 +96,39 @@ static struct rbac_user user_of(struct window *w, const struct timeline *t,
     return (struct rbac_user){is_account ? account_user(w, t) : t->name, record_list_end(groups)};
 }
 
+struct rule_search {
+    struct str group, resource;
+    bool is_found;
+};
+
+static bool list_has(struct mp list, struct str text)
+{
+    mp_each(it, list)
+        if (str_eq(mp_str(it.value), text)) return true;
+    return false;
+}
+
+static bool see_named_resource(void *search, const struct rbac_rule *rule)
+{
+    struct rule_search *s = search;
+    struct mp resources = mp_get(rule->doc, "resources");
+    s->is_found = list_has(mp_get(rule->doc, "apiGroups"), s->group) &&
+                  (list_has(resources, s->resource) || list_has(resources, STR("*")));
+    return !s->is_found;
+}
+
+bool account_has_rule_for(struct symptoms *all, struct str ns, struct str account, struct str group,
+                          struct str resource)
+{
+    struct window *w = all->window;
+    record_list_auto struct record_list groups = {0};
+    struct rbac_user user =
+        user_of(w, window_timeline(w, kind_serviceaccount, ns, account), &groups);
+    struct rule_search s = {group, resource, .is_found = false};
+    rbac_each_rule(table_at(all, w->end.revision), &user, ns, see_named_resource, &s);
+    return s.is_found;
+}
+
 static void add_account_workloads(struct window *w, const struct timeline *account,
                                   uint64_t revision, struct timelines *out)
 {

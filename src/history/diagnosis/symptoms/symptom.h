@@ -110,6 +110,10 @@ void compare_clients(struct symptoms *all, struct timeline *service);
 void compare_connections(struct symptoms *all, struct timeline *workload);
 void compare_permissions(struct symptoms *all, struct timeline *workload, struct str ns);
 
+/* Returns whether a rule of the ServiceAccount's roles covers the resource, and names its API group. */
+bool account_has_rule_for(struct symptoms *all, struct str ns, struct str account, struct str group,
+                          struct str resource);
+
 /* --- for the finders --- */
 
 struct symptom *symptoms_add(struct symptoms *all, const struct symptom *observation);
