@@ -23,9 +23,11 @@ REACTION_SECONDS = 5  # The time from the failure to the question.
 
 
 def load(sets: str) -> list[Incident]:
-    for name in sets.split(","):
+    """Leaves out the incidents of further sets, whose helpers these import."""
+    names = sets.split(",")
+    for name in names:
         importlib.import_module(f"sets.{name}")
-    return INCIDENTS
+    return [incident for incident in INCIDENTS if incident.script.__module__.split(".")[1] in names]
 
 
 @contextlib.contextmanager
