@@ -140,7 +140,7 @@ def webhook_service_gets_another_name(s: Stage) -> None:
 def nobody_opens_the_readiness_gate(s: Stage) -> None:
     """A load balancer's controller is scaled to zero, so the readiness gate of the next release stays closed."""
     gate, controller = "target-health.balancer.corp.example/storefront", "balancing/deploy/balancer-controller"
-    robot = s.robot("balancing", "balancer-controller", innocent=True)
+    robot = s.robot("balancing", "registrar", innocent=True)
 
     def register_targets() -> None:
         if not any(map(is_ready, robot.pods(controller))):
@@ -151,7 +151,7 @@ def nobody_opens_the_readiness_gate(s: Stage) -> None:
                 robot.call("PATCH", path_of(f"pod/{pod['metadata']['name']}") + "/status",
                            {"status": {"conditions": [condition]}}, "strategic-merge-patch+json")
 
-    install(s, web(s, controller, pod={"serviceAccountName": "balancer-controller"})[1])
+    install(s, web(s, controller, pod={"serviceAccountName": "registrar"})[1])
     s.keep_doing(register_targets, 2)
     install(s, config("cm/storefront", BANNER="none"), *web(
         s, "deploy/storefront", envFrom=from_config("storefront"), pod={"readinessGates": [{"conditionType": gate}]}))

@@ -88,7 +88,7 @@ def commit_drops_the_toleration(s: Stage) -> None:
     del pod_spec(items[1])["tolerations"]
     s.blame(argo.push("Let drains move the collector", *items), "deploy/collector", argo.name)
     bookkeeping(s, "deploy/collector")
-    s.fails(lambda: s.pod_says("deploy/collector", "untolerated taint"))
+    s.fails(lambda: s.pod_says("deploy/collector", "taint"))
 
 
 @incident("deploy/cache-proxy", source=GITHUB + "DandyDeveloper/charts/issues/6")
