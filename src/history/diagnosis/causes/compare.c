@@ -284,7 +284,11 @@ static fact_set examine_admission(const struct comparison *c, const struct chang
 {
     if (f->change->of->kind == kind_namespace)
         return text_has(f->path, "labels") && text_names(buf_str(c->ctx), f->key) ? FACT_NAMED : 0;
-    if (text_has(f->path, "metadata.|(deleted)|timeoutSeconds")) return 0;
+    if (text_has(f->path, "metadata.|(deleted)")) return 0;
+    if (path_has(f->path, "timeoutSeconds")) {
+        bool is_lower = mp_i64(f->after, 0) < mp_i64(f->before, 0);
+        return is_lower && c->analysis->verdict.failure == FAILURE_TIMEOUT ? FACT_FITS : 0;
+    }
     return c->good || f->change->before ? FACT_NAMED : FACT_DIFFERS;
 }
 
