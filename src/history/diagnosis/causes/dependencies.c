@@ -17,7 +17,11 @@ static bool may_have_hit(const struct symptom *s, const struct symptom *outage, 
 {
     bool blocks_others = outage->reason == SYMPTOM_NETWORK && outage->named != s->subject;
     if (blocks_others && kind_has_pods(s->subject->kind)) return false;
-    if (outage->from.revision < good) return false;
+    /* A client that gets through only now and then has been failing since its first episode. */
+    const struct symptom *first = s->series ? s->series->first : s;
+    bool set_it_off = !outage->to.revision && outage->from.revision < first->from.revision &&
+                      first->from.ms - outage->from.ms < NOTICE_MS;
+    if (outage->from.revision < good && (first == s || !set_it_off)) return false;
     if (outage->to.revision && outage->to.ms < s->from.ms - NOTICE_MS) return false;
     if (outage->from.ms <= s->from.ms + LAG_MS) return true;
     /* The symptom of a Service that has never served dates from the last change of its Endpoints. */
