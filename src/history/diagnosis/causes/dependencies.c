@@ -178,6 +178,36 @@ static void compare_service(const struct comparison *c, struct timeline *service
             compare_versions(c, t, examine_contents);
 }
 
+/* The words by which the errors of client libraries show their protocol, with its usual port. */
+static const struct {
+    int port;
+    const char *phrases;
+} protocols[] = {{3306, "mysql|pymysql|mariadb"},
+                 {5432, "postgres|postgresql|psycopg|psycopg2|psql|psqlexception|pq"},
+                 {5672, "amqp|rabbitmq|pika"},
+                 {6379, "redis|ioredis|jedis"},
+                 {9092, "kafka"},
+                 {9200, "elasticsearch|opensearch"},
+                 {11211, "memcache|memcached"},
+                 {27017, "mongo|mongodb|pymongo"}};
+
+/* The address of a server may be built into the image. It is taken to be the namespace's only one of that protocol. */
+static void add_service_by_protocol(struct analysis *a, int port, struct timelines *services)
+{
+    struct window *w = a->window;
+    struct timelines found = {0};
+    for (unsigned i = 0; i < services->count; i++)
+        if (service_has_port(timeline_at(w, services->items[i], a->onset), port)) return;
+    window_each(t, w, kind_service, a->symptom->subject->ns) {
+        const struct object *service = timeline_at(w, t, a->onset);
+        struct str address = mp_str(object_field(service, "spec.clusterIP"));
+        if (service_has_port(service, port) && address.n && !str_is(address, "None"))
+            timelines_add(&found, t);
+    }
+    if (found.count == 1 && analysis_may_see(a, found.items[0]))
+        timelines_add(services, found.items[0]);
+}
+
 /* Adds the Services that the pod or its errors name, and sets `cited` to the latter. */
 static void add_named_services(struct analysis *a, struct timelines *services,
                                struct timelines *cited)
@@ -197,6 +227,10 @@ static void add_named_services(struct analysis *a, struct timelines *services,
         timelines_add(services, logged.items[i]);
         timelines_add(cited, logged.items[i]);
     }
+    /* An error without an answer names its address, which may well be outside the cluster. */
+    for (size_t i = 0; i < COUNT_OF(protocols) && a->verdict.failure == FAILURE_SERVER; i++)
+        if (text_has_phrase(a->errors, protocols[i].phrases))
+            add_service_by_protocol(a, protocols[i].port, services);
     if (a->all->logged.count) find_blocked_connections(a->all, s->subject);
     a->all->logged.count = 0;
     if (a->verdict.failure != FAILURE_DNS) return;
