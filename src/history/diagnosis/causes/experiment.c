@@ -168,7 +168,9 @@ static fact_set workload_facts(const struct experiment *e, const struct results 
      * says little unless that pod lacks room. */
     if (scales_subject(e, c)) {
         if (is_large_scale_up(c)) return FACT_CONSUMER;
-        return FACT_INPUT | (e->plan.reason == SYMPTOM_CLAIM ? FACT_POSSIBLE : 0);
+        bool lacks_volume = e->plan.reason == SYMPTOM_CLAIM &&
+                            !text_has(e->analysis->symptom->message, "ReadWriteOncePod");
+        return FACT_INPUT | (lacks_volume ? FACT_POSSIBLE : 0);
     }
     /* Bringing back any retired server would also give a Service endpoints again. */
     if (!kind_has_pods(e->plan.subject->kind) && has_rival(e, r, c, is_later) &&
