@@ -239,7 +239,8 @@ static bool try_each(struct experiment *e, bool has_worked)
         r.recoveries[i] = try_without(e, UINT64_C(1) << i);
         if (!r.recoveries[i]) continue;
         timelines_add(&found, c->of);
-        of_workloads |= kind_has_pods(c->of->kind) && !scales_subject(e, c);
+        bool is_own_strategy = c->of == e->plan.subject && change_touches(e->window, c, "strategy");
+        of_workloads |= kind_has_pods(c->of->kind) && !scales_subject(e, c) && !is_own_strategy;
     }
     /* A suspect that was not tried for lack of time might have been as good. */
     if (window_is_late(e->window, RESERVE_MS)) return false;
