@@ -49,7 +49,8 @@ static const struct field_row setting_rows[] = {
     {.phrases = "debug|trace|verbose|access log", .fits = FAILURE_DISK},
     {.phrases = "log level|loglevel", .fits = FAILURE_DISK, .use = FACT_UNUSED},
     /* These conventionally mark a release or force a restart. */
-    {.phrases = "version|release|build|revision|commit|sha|deployed|restart|restarted|checksum",
+    {.phrases =
+         "version|release|build|revision|commit|sha|deployed|restart|restarted|checksum|stakater",
      .use = FACT_UNUSED},
     /* Common runtimes and libraries read these, whatever the program is. */
     {.phrases = "http proxy|https proxy|no proxy|options|opts|ld preload|ld library|ssl "
@@ -65,6 +66,10 @@ static const struct field_row pod_rows[] = {
     {.phrases = "resources|resource claims"},
     {.phrases = "ports|probe"},
     {.phrases = "env", .may = FAILURES_ALL},
+    {.phrases = "volumes projected",
+     .fits = FAILURE_FILE | FAILURE_LOGIN,
+     .may = FAILURES_LOCAL | FAILURE_CERTIFICATE | FAILURE_LOGIN,
+     .use = FACT_USED},
     {.phrases = "volumes|volume mounts",
      .fits = FAILURE_FILE | FAILURE_DISK | FAILURE_IMAGE,
      .may = FAILURES_LOCAL | FAILURE_CERTIFICATE | FAILURE_LOGIN,
@@ -408,6 +413,8 @@ fact_set pod_field_facts(const struct comparison *c, const struct changed_field 
         c->analysis->verdict.failure & (FAILURE_MEMORY | FAILURE_DISK) && lowers_limit(f, "memory"))
         return FACT_FITS;
     if (has_not_started) return start_facts(s, f, path, *row->phrases);
+    if (is_own && path_has(path, "lifecycle") && text_has(s->message, "PostStartHook"))
+        return FACT_NAMED;
     if (path_has(path, "resources")) return is_own ? limit_facts(c->analysis, f) : 0;
     if (text_has(path, "Probe")) return is_own ? probe_facts(c->analysis, f) : 0;
     if (path_has(path, "ports") && !is_own)

@@ -24,6 +24,10 @@ static const struct failure_row {
     bool is_vague;
 } failure_rows[] = {
     {.class = FAILURE_FILE, .word = "file", .phrases = "java nio file access denied"},
+    /* Java reports the status 404 in this way. */
+    {.class = FAILURE_SERVER,
+     .word = "server",
+     .phrases = "file not found exception http|file not found exception https"},
     {.class = FAILURE_DNS,
      .word = "dns",
      .phrases = "no such host|bad address|unknown host|unresolved address|host not found|"
@@ -93,7 +97,8 @@ static const struct failure_row {
                 "no module named|cannot find module|import error|no class def found|"
                 "class not found|load main class|no such method error|"
                 "unsupported class version|loading shared|symbol not found|undefined symbol|"
-                "command not found|executable file not found|container process exec"},
+                "command not found|executable file not found|container process exec|"
+                "exited with code 126|exited with code 127"},
     {.class = FAILURE_FILE,
      .word = "file",
      .phrases = "no such file|enoent|file not found|permission denied|eacces|eperm|"

@@ -168,6 +168,11 @@ static void add_reported_message(struct symptom *s)
         if (w->event->time_ms < s->from.ms - EARLIER_MS ||
             (s->to.revision && w->event->time_ms > s->to.ms + SECOND_MS))
             continue;
+        if (s->reason == SYMPTOM_CRASH && str_is(w->reason, "FailedPostStartHook")) {
+            s->message = w->message;
+            s->from_event = true;
+            continue;
+        }
         bool probe = str_is(w->reason, "Unhealthy"),
              kills = probe && !str_starts(w->message, "Readiness") && s->reason == SYMPTOM_CRASH &&
                      text_has(s->message, "code 137|code 143|code 0");
