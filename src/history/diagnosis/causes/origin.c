@@ -96,6 +96,25 @@ static bool is_object_or_its_namespace(const struct reaction *r, const struct ti
     return t == object || (t->kind == kind_namespace && str_eq(t->name, object->ns));
 }
 
+/* Returns whether `t` runs the operator that manages the object for its owner. A new version may rewrite them all. */
+static bool is_operator_itself(const struct reaction *r, struct timeline *t)
+{
+    if (!r->owner || !r->owner->kind->custom || !r->home.n || !str_eq(t->ns, r->home)) return false;
+    if (!kind_is_workload(t->kind) || t == r->change->of) return false;
+    return str_eq(pod_account(timeline_template(r->window, t, r->change->event->revision)),
+                  text_after(r->program, ":"));
+}
+
+/* Returns whether the change set an annotation in the domain of its own API group, as "autoscaling.keda.sh/paused" is. */
+static bool annotates_for_operator(struct window *w, const struct object_change *c)
+{
+    buf_auto struct buf keys = BUF_INIT;
+    if (!c->before || !c->of->kind->custom) return false;
+    object_each_difference(w, c->before, c->after, put_new_keys, &keys);
+    mem_auto char *domain = mem_printf("%s/", c->of->kind->group);
+    return text_has(buf_str(&keys), domain);
+}
+
 /* Decides from the event alone, which is cheap, whether the operator can have reacted to it. */
 static bool may_have_prompted(const struct reaction *r, const struct user_change *u)
 {
@@ -107,6 +126,7 @@ static bool may_have_prompted(const struct reaction *r, const struct user_change
     if (u->of == r->owner || is_object_or_its_namespace(r, u->of)) return true;
     /* An unidentified program may be a person's tool, so coincidence must not lead from it to a named user. */
     if (event_automatic_manager(write).n && !user_is_unidentified(u->event->txn.user)) return false;
+    if (is_operator_itself(r, u->of)) return true;
     /* The same edit of another workload, such as a release to another stage, is no instruction to anybody. */
     if (kind_has_pods(u->of->kind) && kind_has_pods(r->change->of->kind)) return false;
     return age_ms <= MINUTE_MS;
@@ -117,6 +137,11 @@ static enum influence influence_of(const struct reaction *r, const struct object
     struct window *w = r->window;
     const struct object_change *c = r->change;
     bool is_owner = earlier->of == r->owner, is_new = earlier->event->revision > r->since;
+    if (is_operator_itself(r, earlier->of)) {
+        bool is_upgrade =
+            is_new && c->before && earlier->before && change_touches(w, earlier, "image");
+        return is_upgrade ? INFLUENCE_POSSIBLE : INFLUENCE_NONE;
+    }
     if (!is_object_or_its_namespace(r, earlier->of)) {
         if (changes_share_value(w, earlier, c, is_owner ? 1 : 4)) return INFLUENCE_SHOWN;
     } else if (is_new && instructs(w, earlier, r->program)) {
@@ -126,6 +151,7 @@ static enum influence influence_of(const struct reaction *r, const struct object
     bool is_setting = r->home.n && str_eq(earlier->of->ns, r->home);
     if (is_setting && cites_setting(w, earlier, c)) return INFLUENCE_SHOWN;
     if (!is_owner && !is_source_of(w, earlier, c->of)) return INFLUENCE_NONE;
+    if (annotates_for_operator(w, earlier)) return INFLUENCE_SHOWN;
     /* A new source explains only a new object. */
     if (!earlier->before && c->before) return INFLUENCE_NONE;
     return change_touches(w, earlier, "spec|data") ? INFLUENCE_POSSIBLE : INFLUENCE_NONE;
