@@ -257,7 +257,7 @@ static fact_set field_facts(const struct comparison *c, struct changed_field f,
                            row,
                            .is_own = c->link.facts & FACT_INPUT,
                            .is_unused = row.use == FACT_UNUSED,
-                           .reads_log = t && analysis_may_see(a, t)};
+                           .reads_log = analysis_may_see(a, t ? t : a->symptom->source)};
     if (x.is_own && !(c->link.facts & FACT_LATE)) x.used = FACT_USED;
     x.class = x.is_own ? failure_of(a) : a->verdict.failure;
 

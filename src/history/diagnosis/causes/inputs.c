@@ -209,11 +209,26 @@ static fact_set examine_template(const struct comparison *c, const struct change
     return facts | (older_pod_fails_too(c->analysis->symptom, f->change) ? FACT_CLEARED : 0);
 }
 
-/* The context is the text of the mutating webhooks and policies, which may select namespaces by their labels. */
+/* What admission did to a field, and the text of the mutating webhooks and policies that may have done it. */
+struct mutation {
+    struct buf values, rules;
+};
+
+/* Rules select namespaces by their labels. Webhooks also take instructions, such as a cloud role or the wish for a
+ * sidecar, from the annotations of a namespace or a ServiceAccount. */
 static fact_set examine_mutator(const struct comparison *c, const struct changed_field *f)
 {
-    bool is_selected = f->change->of->kind == kind_namespace && text_names(buf_str(c->ctx), f->key);
-    return is_selected || !str_starts(f->path, "metadata") ? FACT_DIFFERS : 0;
+    enum { DISTINCTIVE_MIN = 6 };
+    const struct mutation *m = c->ctx;
+    const struct kind *kind = f->change->of->kind;
+    if (kind != kind_namespace && kind != kind_serviceaccount)
+        return str_starts(f->path, "metadata") ? 0 : FACT_DIFFERS;
+    if (path_has(f->path, "labels"))
+        return kind == kind_namespace && text_names(buf_str(&m->rules), f->key) ? FACT_DIFFERS : 0;
+    if (!path_has(f->path, "annotations") || !m->rules.len) return 0;
+    struct str value = mp_str(f->after.type == MP_STR ? f->after : f->before);
+    bool is_passed_on = value.n >= DISTINCTIVE_MIN && text_names(buf_str(&m->values), value);
+    return is_passed_on || text_has_phrase(f->key, "inject|injection") ? FACT_DIFFERS : 0;
 }
 
 /* Unlike a webhook, a mutating policy shows which fields it sets. `rule` may also be the binding of a policy. */
@@ -233,9 +248,9 @@ static void see_admitted_field(void *ctx, const struct difference *d)
     const struct pod_inputs *p = own->ctx;
     const struct symptom *s = own->analysis->symptom;
     struct window *w = own->analysis->window;
-    buf_auto struct buf rules = BUF_INIT;
+    struct mutation mutation = {0};
     struct comparison c = {own->analysis, own->link, p->good->id->created_revision,
-                           s->pod->id->created_revision, &rules};
+                           s->pod->id->created_revision, &mutation};
     struct mp asked = timeline_template(w, s->subject, c.bad);
     struct str field = d->path;
     struct timelines mutators = {0};
@@ -243,9 +258,11 @@ static void see_admitted_field(void *ctx, const struct difference *d)
     if (paths_overlap(buf_str(&p->explained), d->path) &&
         (d->after.type != MP_STR || asked.type != MP_MAP || mp_has_part(asked, d->after)))
         return;
+    buf_auto struct buf words = BUF_INIT;
+    put_own_words(d->after, d->before, false, &words);
     fact_set facts = examine_pod_field(own, &(struct changed_field){NULL, d->path, d->before,
                                                                     d->after, key_of_path(d->path),
-                                                                    .words = mp_str(d->after)});
+                                                                    .words = buf_str(&words)});
     if (!facts || facts & FACT_RELATED) return;
     c.link.facts |= (facts & ~(fact_set)FACT_UNUSED) | FACT_USED;
     c.link.why = window_printf(w, "admission control gave the failing pod a different %.*s",
@@ -261,14 +278,19 @@ static void see_admitted_field(void *ctx, const struct difference *d)
             struct mp body = doc_root(timeline_some_body(w, t));
             if (body.type != MP_MAP || !may_set_field(w, body, field)) continue;
             timelines_add(&mutators, t);
-            json_write(body, &rules);
+            json_write(body, &mutation.rules);
         }
     }
     if (text_has(d->path, ".resources"))
         window_each(t, w, kind_limitrange, p->ns) timelines_add(&mutators, t);
     timelines_add(&mutators, window_timeline(w, kind_namespace, ALL_NAMESPACES, p->ns));
+    timelines_add(&mutators, window_timeline(w, kind_serviceaccount, p->ns, pod_account(p->pod)));
+    value_put_text(d->before, &mutation.values);
+    value_put_text(d->after, &mutation.values);
     for (unsigned i = 0; i < mutators.count; i++)
         compare_versions(&c, mutators.items[i], examine_mutator);
+    buf_free(&mutation.values);
+    buf_free(&mutation.rules);
 }
 
 static bool is_pull_secret(struct mp pod, const struct timeline *t)
