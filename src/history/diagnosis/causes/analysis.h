@@ -20,6 +20,7 @@ struct analysis {
     size_t cap;
     fact_set
         circumstances; /* The facts that apply to each suspect, unless it is proven, needed or named. */
+    bool asks_for_more; /* The result of is_denied_without_loss for pods that have never worked. */
     /* The subject came to work after this revision, so what was created before it is a precondition and no cause. */
     uint64_t worked_after;
 };
@@ -116,6 +117,8 @@ void follow_dependencies(struct analysis *a, struct pod_run good);
 examine_fn examine_contents;
 /* Adds suspects from the ServiceAccount, the kinds and the objects that the failing program gets from the API. */
 void follow_api_use(struct analysis *a, uint64_t since);
+/* Returns whether the API denies a request of the failing pods, although they have every permission that `good` had. */
+bool is_denied_without_loss(struct analysis *a, struct pod_run good);
 /* Suspects the deletion of an object that existed at `since`. Whatever refers to its UID has lost it, even if it was
  * created again. */
 void suspect_replacement(struct analysis *a, struct timeline *t, uint64_t since,
@@ -139,8 +142,8 @@ void follow_node(struct analysis *a, struct pod_run good, uint64_t since);
 
 /* Undoes each change since `good` in a fork. Returns whether that found changes without which the symptom is gone. */
 bool experiment_run(struct analysis *a, uint64_t good);
-/* The subject's pods may be in the way of their successors, as with a host port. That shows only at the rollout after
- * the one that brought the change, which is thus older than `good`. */
+/* Works like experiment_run, with the subject's own changes that its last good rollout brought. Its pods may be in the
+ * way of their successors, as with a host port, which shows only at the next rollout. */
 bool experiment_behind_last_rollout(struct analysis *a, uint64_t good);
 /* A fork takes every container to work. Returns the symptom that shows otherwise for the subject's pods, or NULL. */
 struct symptom *failure_beyond_forks(struct analysis *a);

@@ -133,12 +133,20 @@ static fact_set facts_of_stop(const struct analysis *a, int64_t stopped_ms)
     return stopped_ms <= a->symptom->from.ms + PROMPT_MS ? FACT_NEEDED : FACT_RELATED;
 }
 
+/* Another replica takes over from one that fails. */
+static bool has_standby(const struct analysis *a, struct timeline *workload)
+{
+    const struct object *o = timeline_at(a->window, workload, a->window->end.revision);
+    return object_wanted_pods(o) > 1 && value_int(object_status_root(o), "readyReplicas", 0) > 0;
+}
+
 static void inherit_from_controllers(const struct controllers *c, bool is_silent)
 {
     struct analysis *a = c->analysis;
     analysis_each_symptom(other, a) {
         if (!analysis_coincides(a, other, a->symptom->to)) continue;
-        bool is_down = symptom_is_of_pods(other) || reason_has(other->reason, TRAIT_STOPPED);
+        bool is_down = reason_has(other->reason, TRAIT_STOPPED) ||
+                       (symptom_is_of_pods(other) && !has_standby(a, other->subject));
         if (has_lost_permissions(c, other))
             analysis_inherit(a, other,
                              link_via(a, other->minor ? FACT_INPUT : FACT_NEEDED,

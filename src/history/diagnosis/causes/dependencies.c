@@ -104,9 +104,7 @@ static void follow_access(struct analysis *a, struct timeline *workload, struct 
         /* follow_service covers the Services that the failing pods can no longer reach. */
         if (is_own && loss->subject->kind == kind_service) continue;
         if (good.worked && loss->from.ms < good.ready.ms) continue;
-        /* A permission that the pods have never had is missed only because they ask for more. */
-        if (is_own && good.worked && !s->was_ready && loss->reason == SYMPTOM_PERMISSIONS &&
-            !loss->trigger)
+        if (is_own && a->asks_for_more && loss->reason == SYMPTOM_PERMISSIONS && !loss->trigger)
             continue;
         if (!symptom_overlaps(loss, s->from, s->from)) continue;
         const char *why = window_printf(w, "%s %s", timeline_title(w, loss->subject), loss->text);
@@ -191,7 +189,7 @@ static const struct {
                  {11211, "memcache|memcached"},
                  {27017, "mongo|mongodb|pymongo"}};
 
-/* The address of a server may be built into the image. It is taken to be the namespace's only one of that protocol. */
+/* The address of a server may be built into the image. It is taken to be the namespace's only working one of that protocol. */
 static void add_service_by_protocol(struct analysis *a, int port, struct timelines *services)
 {
     struct window *w = a->window;
@@ -201,8 +199,10 @@ static void add_service_by_protocol(struct analysis *a, int port, struct timelin
     window_each(t, w, kind_service, a->symptom->subject->ns) {
         const struct object *service = timeline_at(w, t, a->onset);
         struct str address = mp_str(object_field(service, "spec.clusterIP"));
-        if (service_has_port(service, port) && address.n && !str_is(address, "None"))
-            timelines_add(&found, t);
+        if (!service_has_port(service, port) || !address.n || str_is(address, "None")) continue;
+        const struct object *endpoints =
+            timeline_at(w, window_timeline(w, kind_endpoints, t->ns, t->name), w->end.revision);
+        if (endpoints && endpoints_count_ready(endpoints->body)) timelines_add(&found, t);
     }
     if (found.count == 1 && analysis_may_see(a, found.items[0]))
         timelines_add(services, found.items[0]);
@@ -227,7 +227,7 @@ static void add_named_services(struct analysis *a, struct timelines *services,
         timelines_add(services, logged.items[i]);
         timelines_add(cited, logged.items[i]);
     }
-    /* An error without an answer names its address, which may well be outside the cluster. */
+    /* This is only for a server that has answered. A connection error names its address, which may be anywhere. */
     for (size_t i = 0; i < COUNT_OF(protocols) && a->verdict.failure == FAILURE_SERVER; i++)
         if (text_has_phrase(a->errors, protocols[i].phrases))
             add_service_by_protocol(a, protocols[i].port, services);

@@ -1,6 +1,8 @@
 /* Finds out which changes a symptom depends on, by undoing them in forks. */
 #include "history/diagnosis/causes/experiment.h"
 
+#include "actors/controllers/common/object_body.h"
+
 enum { GROUP_SIZE = 8, DWARFS = 4 };
 
 static bool scales_subject(const struct experiment *e, const struct object_change *c)
@@ -329,7 +331,11 @@ bool experiment_behind_last_rollout(struct analysis *a, uint64_t good)
     if (!good || s->reason != SYMPTOM_PLACEMENT || s->subject->kind != kind_deployment)
         return false;
     if (!text_has(s->message, "free ports|anti-affinity")) return false;
-    struct pod_run earlier = workload_last_run(w, s->subject, (struct instant){.revision = good});
+    struct pod_run last = workload_last_run(w, s->subject, s->from), earlier = last;
+    while (earlier.worked && earlier.pod->id->created_revision &&
+           mp_same(body_controller(earlier.pod->body), body_controller(last.pod->body)))
+        earlier = workload_last_run(
+            w, s->subject, (struct instant){.revision = earlier.pod->id->created_revision - 1});
     if (!earlier.worked) return false;
     struct experiment e = {a, w, .plan = {.subject = s->subject, .reason = s->reason},
                            .is_own = true};

@@ -9,6 +9,7 @@ enum {
     WORD_MIN = 3,
     WORD_MAX = 256,
     HASH_MIN = 6,
+    TINY_LIMIT_BYTES = 16 << 20,
     FAILURES_OF_NETWORK = FAILURE_DNS | FAILURE_UNREACHABLE,
     FAILURES_OF_LOAD = FAILURE_MEMORY | FAILURE_DISK | FAILURE_EXHAUSTED,
     /* The program itself reports these, whatever its servers do. */
@@ -322,16 +323,19 @@ fact_set setting_facts(const struct comparison *c, const struct changed_field *f
     return field_facts(c, setting, sum);
 }
 
+/* Returns the limit in one of the field's two values, in thousandths. */
+static int64_t limit_in(const struct changed_field *f, struct mp value, const char *resource)
+{
+    int64_t amount;
+    if (str_ends(f->path, "resources")) value = mp_get(value, "limits");
+    if (!str_ends(f->path, resource)) value = mp_get(value, resource);
+    return quantity_milli(mp_str(value), &amount) ? amount : INT64_MAX;
+}
+
 static bool lowers_limit(const struct changed_field *f, const char *resource)
 {
-    struct mp values[] = {f->before, f->after};
-    int64_t amounts[2];
-    for (int i = 0; i < 2; i++) {
-        if (str_ends(f->path, "resources")) values[i] = mp_get(values[i], "limits");
-        if (!str_ends(f->path, resource)) values[i] = mp_get(values[i], resource);
-        if (!quantity_milli(mp_str(values[i]), &amounts[i])) amounts[i] = INT64_MAX;
-    }
-    return amounts[1] < amounts[0] && !text_has(f->path, ".requests");
+    return limit_in(f, f->after, resource) < limit_in(f, f->before, resource) &&
+           !text_has(f->path, ".requests");
 }
 
 static bool is_too_slow(const struct analysis *a)
@@ -387,11 +391,11 @@ static fact_set start_facts(const struct symptom *s, const struct changed_field 
     return fits ? FACT_FITS : 0;
 }
 
-/* The roles of the cluster are all in its history. Unless one of them has changed, which counts for more, a new denial
- * comes from a new request. */
-static bool is_denied_by_api(const struct analysis *a)
+static bool changes_start_hook(const struct changed_field *f, struct str container)
 {
-    return text_has(a->errors, "is forbidden: User") && text_has(a->errors, ACCOUNT_PREFIX);
+    if (!str_eq(path_container(f->path), container)) return false;
+    if (!str_ends(f->path, "lifecycle")) return path_has(f->path, "postStart");
+    return !mp_same(mp_get(f->before, "postStart"), mp_get(f->after, "postStart"));
 }
 
 fact_set pod_field_facts(const struct comparison *c, const struct changed_field *f)
@@ -410,10 +414,12 @@ fact_set pod_field_facts(const struct comparison *c, const struct changed_field 
     bool has_not_started = is_own && s->pod && !is_container_failure(s);
     /* The sandbox and the volumes in memory count against the limit of a pod too. */
     if (has_not_started && s->reason == SYMPTOM_CONFIG && path_has(path, "resources") &&
-        c->analysis->verdict.failure & (FAILURE_MEMORY | FAILURE_DISK) && lowers_limit(f, "memory"))
+        c->analysis->verdict.failure & (FAILURE_MEMORY | FAILURE_DISK) &&
+        lowers_limit(f, "memory") &&
+        limit_in(f, f->after, "memory") < TINY_LIMIT_BYTES * INT64_C(1000))
         return FACT_FITS;
     if (has_not_started) return start_facts(s, f, path, *row->phrases);
-    if (is_own && path_has(path, "lifecycle") && text_has(s->message, "PostStartHook"))
+    if (is_own && text_has(s->message, "PostStartHook") && changes_start_hook(f, s->container))
         return FACT_NAMED;
     if (path_has(path, "resources")) return is_own ? limit_facts(c->analysis, f) : 0;
     if (text_has(path, "Probe")) return is_own ? probe_facts(c->analysis, f) : 0;
@@ -425,7 +431,7 @@ fact_set pod_field_facts(const struct comparison *c, const struct changed_field 
     if (str_ends(path, ".image") || str_ends(path, ".command"))
         field.key = field.words = (struct str){0};
     struct field_row own_row = *row;
-    if (is_own && str_ends(path, ".image") && is_denied_by_api(c->analysis))
+    if (is_own && str_ends(path, ".image") && c->analysis->asks_for_more)
         own_row.fits |= FAILURE_DENIED;
     return field_facts(c, field, own_row);
 }

@@ -173,9 +173,11 @@ static fact_set examine_strategy(const struct comparison *c, const struct change
     if (deployment_surges(f->change->before) || !deployment_surges(f->change->after)) return 0;
     struct timeline *old = window_timeline(a->window, kind_pod, p->ns, object_name(p->good));
     if (!unless_deleted(timeline_at(a->window, old, a->onset))) return 0;
-    bool fits =
-        text_has_phrase(a->errors, "lock|locked|flock|in use|busy|temporarily unavailable") ||
-        text_has(a->symptom->message, "Multi-Attach");
+    bool is_locked =
+        !(a->verdict.failure & (FAILURES_REMOTE | FAILURE_PORT)) &&
+        text_has_phrase(a->errors,
+                        "lock|locked|flock|resource busy|resource temporarily unavailable");
+    bool fits = is_locked || text_has(a->symptom->message, "Multi-Attach");
     return fits ? FACT_NAMED : FACT_POSSIBLE;
 }
 
@@ -212,6 +214,8 @@ static fact_set examine_template(const struct comparison *c, const struct change
 /* What admission did to a field, and the text of the mutating webhooks and policies that may have done it. */
 struct mutation {
     struct buf values, rules;
+    bool
+        is_whole; /* It added the field or no longer does, as opposed to giving it another value. */
 };
 
 /* Rules select namespaces by their labels. Webhooks also take instructions, such as a cloud role or the wish for a
@@ -222,13 +226,14 @@ static fact_set examine_mutator(const struct comparison *c, const struct changed
     const struct mutation *m = c->ctx;
     const struct kind *kind = f->change->of->kind;
     if (kind != kind_namespace && kind != kind_serviceaccount)
-        return str_starts(f->path, "metadata") ? 0 : FACT_DIFFERS;
+        return str_starts(f->path, "metadata") || path_has(f->path, "caBundle") ? 0 : FACT_DIFFERS;
     if (path_has(f->path, "labels"))
         return kind == kind_namespace && text_names(buf_str(&m->rules), f->key) ? FACT_DIFFERS : 0;
     if (!path_has(f->path, "annotations") || !m->rules.len) return 0;
     struct str value = mp_str(f->after.type == MP_STR ? f->after : f->before);
     bool is_passed_on = value.n >= DISTINCTIVE_MIN && text_names(buf_str(&m->values), value);
-    return is_passed_on || text_has_phrase(f->key, "inject|injection") ? FACT_DIFFERS : 0;
+    bool is_switch = m->is_whole && text_has_phrase(f->key, "inject|injection");
+    return is_passed_on || is_switch ? FACT_DIFFERS : 0;
 }
 
 /* Unlike a webhook, a mutating policy shows which fields it sets. `rule` may also be the binding of a policy. */
@@ -259,7 +264,9 @@ static void see_admitted_field(void *ctx, const struct difference *d)
         (d->after.type != MP_STR || asked.type != MP_MAP || mp_has_part(asked, d->after)))
         return;
     buf_auto struct buf words = BUF_INIT;
-    put_own_words(d->after, d->before, false, &words);
+    /* An injected value that only changes may follow the pod, as its version does. */
+    if (d->before.type == MP_END) put_own_words(d->after, d->before, false, &words);
+    mutation.is_whole = d->before.type == MP_END || d->after.type == MP_END;
     fact_set facts = examine_pod_field(own, &(struct changed_field){NULL, d->path, d->before,
                                                                     d->after, key_of_path(d->path),
                                                                     .words = buf_str(&words)});
@@ -449,7 +456,7 @@ static void compare_digests(const struct comparison *c)
     }
 }
 
-/* A sidecar is none, because it runs beside the main containers. */
+/* Sidecars do not count, because they run beside the main containers. */
 static bool is_init_container(struct mp pod, struct str name)
 {
     mp_path_each(it, pod, "spec.initContainers")
@@ -550,6 +557,7 @@ void compare_pods(struct analysis *a, struct pod_run good)
     /* A pod that soon recovered with the same inputs shows that they are fine, unless it just takes time to fail. */
     bool may_fail_again = late.repeats || (late.exited && !late.varies);
     if (symptom_passed_by_itself(w, s) && !may_fail_again) a->circumstances |= FACT_CLEARED;
+    a->asks_for_more = good.worked && !s->was_ready && is_denied_without_loss(a, good);
     compare_with(a, good.worked ? good : (struct pod_run){0},
                  LINK(FACT_INPUT, good.worked ? "the last pod that worked did not have it"
                                               : "the pods receive it"));

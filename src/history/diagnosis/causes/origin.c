@@ -105,7 +105,7 @@ static bool is_operator_itself(const struct reaction *r, struct timeline *t)
                   text_after(r->program, ":"));
 }
 
-/* Returns whether the change set an annotation in the domain of its own API group, as "autoscaling.keda.sh/paused" is. */
+/* Returns whether the change touched an annotation or label in the domain of the object's own API group. */
 static bool annotates_for_operator(struct window *w, const struct object_change *c)
 {
     buf_auto struct buf keys = BUF_INIT;
@@ -115,7 +115,7 @@ static bool annotates_for_operator(struct window *w, const struct object_change 
     return text_has(buf_str(&keys), domain);
 }
 
-/* Decides from the event alone, which is cheap, whether the operator can have reacted to it. */
+/* Decides without comparing any versions, which is cheap, whether the operator can have reacted to it. */
 static bool may_have_prompted(const struct reaction *r, const struct user_change *u)
 {
     const struct past_event *write = r->change->event;
@@ -166,8 +166,8 @@ static bool is_by_operator(const struct reaction *r)
 }
 
 /* An operator records no cause. Its write follows from someone else's change since its previous write to the object, if
- * that has the same new value, is addressed to it, or is the only change of a source: the owner, a custom
- * resource that refers to the object, or an object with the same name in another namespace. */
+ * that has the same new value, is addressed to it, or is the only change of a source: the owner, the operator's own
+ * image, a custom resource that refers to the object, or an object with the same name in another namespace. */
 static struct object_change *reacted_to(struct window *w, struct object_change *c)
 {
     struct reaction r = {w, c, .owner = timeline_owner(w, c->of)};

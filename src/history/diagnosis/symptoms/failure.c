@@ -97,8 +97,7 @@ static const struct failure_row {
                 "no module named|cannot find module|import error|no class def found|"
                 "class not found|load main class|no such method error|"
                 "unsupported class version|loading shared|symbol not found|undefined symbol|"
-                "command not found|executable file not found|container process exec|"
-                "exited with code 126|exited with code 127"},
+                "command not found|executable file not found|container process exec"},
     {.class = FAILURE_FILE,
      .word = "file",
      .phrases = "no such file|enoent|file not found|permission denied|eacces|eperm|"

@@ -112,21 +112,35 @@ static bool see_named_resource(void *search, const struct rbac_rule *rule)
 {
     struct rule_search *s = search;
     struct mp resources = mp_get(rule->doc, "resources");
-    s->is_found = list_has(mp_get(rule->doc, "apiGroups"), s->group) &&
-                  (list_has(resources, s->resource) || list_has(resources, STR("*")));
+    bool covers = list_has(resources, s->resource) || list_has(resources, STR("*"));
+    s->is_found = !s->resource.n || (covers && list_has(mp_get(rule->doc, "apiGroups"), s->group));
     return !s->is_found;
 }
 
-bool account_has_rule_for(struct symptoms *all, struct str ns, struct str account, struct str group,
+bool account_has_rule_for(struct symptoms *all, const struct timeline *account, struct str group,
                           struct str resource)
 {
     struct window *w = all->window;
-    record_list_auto struct record_list groups = {0};
-    struct rbac_user user =
-        user_of(w, window_timeline(w, kind_serviceaccount, ns, account), &groups);
+    record_list_auto struct record_list groups = {0}, none = {0};
+    struct rbac_user user = user_of(w, account, &groups);
     struct rule_search s = {group, resource, .is_found = false};
-    rbac_each_rule(table_at(all, w->end.revision), &user, ns, see_named_resource, &s);
+    if (!resource.n) user.groups = record_list_end(&none);
+    rbac_each_rule(table_at(all, w->end.revision), &user, account->ns, see_named_resource, &s);
     return s.is_found;
+}
+
+bool account_keeps_permissions(struct symptoms *all, const struct timeline *account,
+                               uint64_t before, uint64_t after)
+{
+    record_list_auto struct record_list groups = {0};
+    struct symptom lost = {0};
+    struct loss_search s = {
+        all->window, table_at(all, after),  user_of(all->window, account, &groups),
+        account->ns, .is_exhaustive = true, .out = &lost};
+    rbac_each_rule(table_at(all, before), &s.user, s.ns, see_rule, &s);
+    s.ns = ALL_NAMESPACES;
+    rbac_each_rule(table_at(all, before), &s.user, s.ns, see_rule, &s);
+    return !lost.message.n;
 }
 
 static void add_account_workloads(struct window *w, const struct timeline *account,

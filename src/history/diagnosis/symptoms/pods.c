@@ -102,10 +102,12 @@ static struct failure pod_failure(struct window *w, const struct object *pod)
     struct mp ready = status_condition(pod->status, "Ready");
     if (pod_end_is_by_node(pod))
         return (struct failure){.reason = SYMPTOM_NODE, .message = STR("its node is not ready")};
-    /* A kubelet gives this reason only once all containers are ready. */
-    if (mp_is(mp_get(ready, "reason"), "ReadinessGatesNotReady"))
-        return (struct failure){SYMPTOM_GATE, .message = value_str(ready, "message")};
     struct failure worst = {.reason = SYMPTOM_PROBE};
+    /* A kubelet gives this reason only once all containers are ready. A gate that is false works like a probe. */
+    if (mp_is(mp_get(ready, "reason"), "ReadinessGatesNotReady"))
+        worst.message = value_str(ready, "message");
+    if (text_has(worst.message, "does not exist"))
+        return (struct failure){SYMPTOM_GATE, .message = worst.message};
     pod_each_status(it, pod) {
         struct failure f = container_failure(w, pod, it.value);
         int order = reason_compare(f.reason, worst.reason);
@@ -284,7 +286,7 @@ static bool may_have_failed(const struct timeline *t)
     return false;
 }
 
-/* Returns whether the pod no longer has the observed failure. A closed gate shows that its containers are ready. */
+/* Returns whether the pod no longer has the observed failure. An unanswered gate shows that its containers are ready. */
 static bool ends_observation(const struct symptom *s, enum symptom_reason now,
                              const struct object *pod)
 {

@@ -110,9 +110,13 @@ void compare_clients(struct symptoms *all, struct timeline *service);
 void compare_connections(struct symptoms *all, struct timeline *workload);
 void compare_permissions(struct symptoms *all, struct timeline *workload, struct str ns);
 
-/* Returns whether a rule of the ServiceAccount's roles covers the resource, and names its API group. */
-bool account_has_rule_for(struct symptoms *all, struct str ns, struct str account, struct str group,
+/* Returns whether a rule of the ServiceAccount's roles covers the resource, and names its API group. Without a
+ * resource, any rule counts that not every user has. */
+bool account_has_rule_for(struct symptoms *all, const struct timeline *account, struct str group,
                           struct str resource);
+/* Returns whether the ServiceAccount may still do all that it could before, in its namespace and in the whole cluster. */
+bool account_keeps_permissions(struct symptoms *all, const struct timeline *account,
+                               uint64_t before, uint64_t after);
 
 /* --- for the finders --- */
 
