@@ -1,0 +1,24 @@
+/* The state of a comparison of pods, which inputs.c and admitted.c share. */
+#pragma once
+
+#include "history/diagnosis/causes/analysis.h"
+#include "history/diagnosis/window/environment.h"
+
+struct pod_inputs {
+    struct mp pod; /* The failing pod, or the template of another workload. */
+    struct str ns;
+    uint64_t started;                      /* The revision by which its container had started. */
+    const struct object *good, *failing;   /* The two pods with their statuses, or NULL. */
+    struct variable_difference *variables; /* How their environments differ. */
+    struct str text;                       /* What pod_put_text gives for `pod`. */
+    bool is_initializing; /* An init container fails, so the others have not run yet. */
+    bool is_script;       /* It runs a shell script, so its text shows what it reads. */
+    struct buf differing,
+        explained; /* The paths at which the pods differ, and those that the template explains. */
+};
+
+/* The context of the comparison is a struct pod_inputs. */
+examine_fn examine_pod_field;
+/* Suspects the changes that made admission give the failing pod this difference, unless its template explains it.
+ * `ctx` is a comparison as for examine_pod_field. */
+void see_admitted_field(void *ctx, const struct difference *d);
