@@ -92,6 +92,14 @@ static fact_set access_facts(const struct analysis *a, const struct symptom *los
     return connection | (a->log.n ? FACT_UNEXPLAINED : 0);
 }
 
+/* Returns whether the failing pods are denied because they differ from `good`, and not because anything was revoked. */
+static bool has_new_needs(const struct analysis *a, struct pod_run good)
+{
+    if (!good.worked) return false;
+    return a->asks_for_more ||
+           !str_eq(pod_account(object_root(good.pod)), pod_account(object_root(a->symptom->pod)));
+}
+
 /* The failing pods or their server may have lost a connection, a permission or a certificate since `good`. */
 static void follow_access(struct analysis *a, struct timeline *workload, struct pod_run good)
 {
@@ -104,7 +112,8 @@ static void follow_access(struct analysis *a, struct timeline *workload, struct 
         /* follow_service covers the Services that the failing pods can no longer reach. */
         if (is_own && loss->subject->kind == kind_service) continue;
         if (good.worked && loss->from.ms < good.ready.ms) continue;
-        if (is_own && a->asks_for_more && loss->reason == SYMPTOM_PERMISSIONS && !loss->trigger)
+        if (is_own && loss->reason == SYMPTOM_PERMISSIONS && !loss->trigger &&
+            has_new_needs(a, good))
             continue;
         if (!symptom_overlaps(loss, s->from, s->from)) continue;
         const char *why = window_printf(w, "%s %s", timeline_title(w, loss->subject), loss->text);
