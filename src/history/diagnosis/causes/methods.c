@@ -176,6 +176,27 @@ static bool has_never_worked(struct analysis *a, struct pod_run good)
     return !workload_record(a->window, a->symptom->subject)->last.worked;
 }
 
+/* A pod may be created again from an earlier template, as under a partition, whose objects are gone by then. */
+static void suspect_lost_configs(struct analysis *a)
+{
+    struct window *w = a->window;
+    const struct symptom *s = a->symptom;
+    const struct object *predecessor = timeline_at(w, s->source, s->pod->id->created_revision - 1);
+    struct timelines needed = {0};
+    for (size_t i = timeline_fold(w, s->source); !predecessor && i--;)
+        if (s->source->changes[i].event->revision < s->pod->id->created_revision)
+            predecessor = s->source->changes[i].before;
+    if (!predecessor) return;
+    pod_add_configs(w, object_root(predecessor), s->subject->ns, &needed);
+    for (unsigned i = 0; i < needed.count; i++) {
+        struct timeline *t = needed.items[i];
+        if (text_names(s->message, t->name) && !timeline_at(w, t, a->onset))
+            suspect_replacement(
+                a, t, predecessor->id->created_revision,
+                LINK(FACT_INPUT | FACT_NAMED, "the pod's predecessor still had it"));
+    }
+}
+
 static void analyze_pods(struct analysis *a)
 {
     struct window *w = a->window;
@@ -195,6 +216,7 @@ static void analyze_pods(struct analysis *a)
         if (s->pod) compare_pods(a, good);
         compare_subject(a, admitted);
         if (!s->pod) compare_admission(a, admitted);
+        if (s->pod && s->reason == SYMPTOM_CONFIG && !a->verdict.count) suspect_lost_configs(a);
     }
     bool goes_on = !s->to.revision || s->times > 1;
     if (goes_on && has_never_worked(a, good))
