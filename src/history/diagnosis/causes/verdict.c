@@ -185,6 +185,10 @@ static void consider_earlier_episodes(struct analysis *a)
     /* A new pod that has never worked fails in another way than pods that recover by themselves. */
     if (!s->was_ready && s->subject->kind != kind_cronjob && (!s->to.revision || s->replaced))
         return;
+    /* One brief lapse says nothing about a failure that lasts. */
+    if (!s->to.revision && s->series->count == 2 && symptom_ms(a->window, first) < PROMPT_MS &&
+        symptom_ms(a->window, s) > PROMPT_MS)
+        return;
     if (verdict_of(a->all, first)->likely) return;
     for (size_t i = 0; i < a->verdict.count; i++) {
         struct suspect *x = &a->verdict.suspects[i];
