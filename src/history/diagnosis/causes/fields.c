@@ -23,6 +23,7 @@ struct field_row {
     unsigned fits, fits_clients, may;
     fact_set use;
     bool is_marker;
+    const char *errors; /* An error with one of these phrases names the field, in other words. */
 };
 
 /* All rows apply that match the name of a variable, or the words that changed in a file. */
@@ -48,7 +49,12 @@ static const struct field_row setting_rows[] = {
      .fits = FAILURES_OF_LOAD,
      .may = FAILURE_TIMEOUT | FAILURE_SERVER},
     {.phrases = "debug|trace|verbose|access log", .fits = FAILURE_DISK},
-    {.phrases = "log level|loglevel", .fits = FAILURE_DISK, .use = FACT_UNUSED},
+    {.phrases = "log level|loglevel",
+     .fits = FAILURE_DISK,
+     .use = FACT_UNUSED,
+     .errors = "unknown level|invalid level|unrecognized level|valid level|unknown log "
+               "level|invalid log level|valid logrus level"},
+    {.phrases = "tz|timezone|time zone", .errors = "time zone|timezone"},
     /* These conventionally mark a release or force a restart. */
     {.phrases =
          "version|release|build|revision|commit|sha|deployed|restart|restarted|checksum|stakater",
@@ -152,7 +158,9 @@ static unsigned failure_of(const struct analysis *a)
     const struct symptom *s = a->symptom;
     bool is_silent = s->reason == SYMPTOM_PROBE && !s->was_ready && a->log.n && !a->errors.n;
     if (!is_silent) return a->verdict.failure;
-    if (text_has_phrase(s->message, "statuscode 401|statuscode 403")) return FAILURE_LOGIN;
+    if (text_has_phrase(s->message,
+                        "statuscode 401|statuscode 403|noauth|authentication|access denied"))
+        return FAILURE_LOGIN;
     /* Older pods that still pass the same probe show that the surroundings work. */
     return text_has_phrase(s->message, "statuscode 404|not found|refused") ||
                    value_int(object_status_root(
@@ -233,7 +241,9 @@ static fact_set add_doubts(const struct field_case *x, fact_set facts, bool allu
 static fact_set weigh_field(const struct field_case *x, struct str file)
 {
     const struct changed_field *f = &x->field;
-    if (field_is_named(f, x->errors) || last_words_name(x)) {
+    bool is_described = x->is_own && x->class == FAILURE_SETTING && x->row.errors &&
+                        text_has_phrase(x->errors, x->row.errors);
+    if (is_described || field_is_named(f, x->errors) || last_words_name(x)) {
         bool is_late_and_unused = x->is_own && !x->used && x->is_unused;
         return FACT_NAMED | x->used | (is_late_and_unused ? FACT_POSSIBLE : 0);
     }
@@ -306,6 +316,7 @@ fact_set setting_facts(const struct comparison *c, const struct changed_field *f
         sum.fits_clients |= row->fits_clients;
         sum.may |= row->may;
         sum.use |= row->use;
+        if (row->errors) sum.errors = row->errors;
     }
     /* Programs print their version and their log level in every other line. */
     sum.is_marker = sum.use == FACT_UNUSED || (f->words.n && is_hash(mp_str(f->after)));

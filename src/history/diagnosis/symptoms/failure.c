@@ -97,7 +97,8 @@ static const struct failure_row {
                 "no module named|cannot find module|import error|no class def found|"
                 "class not found|load main class|no such method error|"
                 "unsupported class version|loading shared|symbol not found|undefined symbol|"
-                "command not found|executable file not found|container process exec"},
+                "command not found|executable file not found|container process exec|"
+                "err require esm|err require async module|cannot use import statement"},
     {.class = FAILURE_FILE,
      .word = "file",
      .phrases = "no such file|enoent|file not found|permission denied|eacces|eperm|"
@@ -113,9 +114,10 @@ static const struct failure_row {
      .word = "server",
      .is_vague = true,
      .phrases = HTTP("400") HTTP("404") HTTP("405") HTTP("409") HTTP("410") HTTP("413") HTTP("415")
-         HTTP("422") "404 not found|upstream sent|response error|"
-                     "pq|sqlstate|psqlexception|sqlexception|psycopg2 errors|unknown column|"
-                     "server returned error|rpc error|request to|fetch failed|connection to"},
+         HTTP("421")
+             HTTP("422") "404 not found|upstream sent|response error|"
+                         "pq|sqlstate|psqlexception|sqlexception|psycopg2 errors|unknown column|"
+                         "server returned error|rpc error|request to|fetch failed|connection to"},
     {.class = FAILURE_LOGIN,
      .word = "login",
      .is_vague = true,
