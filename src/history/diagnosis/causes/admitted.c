@@ -9,7 +9,7 @@ struct mutation {
         is_whole; /* It added the field or no longer does, as opposed to giving it another value. */
 };
 
-/* Rules select namespaces by their labels. Webhooks also take instructions, such as a cloud role or the wish for a
+/* Rules select namespaces by their labels. Webhooks also take instructions, such as a cloud role or the request for a
  * sidecar, from the annotations of a namespace or a ServiceAccount. */
 static fact_set examine_mutator(const struct comparison *c, const struct changed_field *f)
 {

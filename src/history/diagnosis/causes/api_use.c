@@ -62,7 +62,8 @@ static bool withdraws_version(const struct object_change *c)
 static void follow_definitions(struct analysis *a, uint64_t since)
 {
     struct timeline *account = failing_account(a);
-    /* Every server that is written in Go has the same page, so that counts only for a pod that has just begun to fail. */
+    /* Every server that is written in Go has the same page, so that counts only for a pod that has just begun to
+     * fail. */
     bool fits = text_has_phrase(a->errors, "find the requested resource|no matches for kind") ||
                 (a->symptom->was_ready && text_has(a->errors, "404 page not found"));
     analysis_each_change(u, a, since) {

@@ -198,7 +198,8 @@ static const struct {
                  {11211, "memcache|memcached"},
                  {27017, "mongo|mongodb|pymongo"}};
 
-/* The address of a server may be built into the image. It is taken to be the namespace's only working one of that protocol. */
+/* The address of a server may be built into the image. It is taken to be the namespace's only working one of that
+ * protocol. */
 static void add_service_by_protocol(struct analysis *a, int port, struct timelines *services)
 {
     struct window *w = a->window;

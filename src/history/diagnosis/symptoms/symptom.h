@@ -114,7 +114,8 @@ void compare_permissions(struct symptoms *all, struct timeline *workload, struct
  * resource, any rule counts that not every user has. */
 bool account_has_rule_for(struct symptoms *all, const struct timeline *account, struct str group,
                           struct str resource);
-/* Returns whether the ServiceAccount may still do all that it could before, in its namespace and in the whole cluster. */
+/* Returns whether the ServiceAccount may still do all that it could before, in its namespace and in the whole
+ * cluster. */
 bool account_keeps_permissions(struct symptoms *all, const struct timeline *account,
                                uint64_t before, uint64_t after);
 
