@@ -286,8 +286,7 @@ static bool may_have_failed(const struct timeline *t)
     return false;
 }
 
-/* Returns whether the pod no longer has the observed failure. An unanswered gate shows that its containers are ready.
- * */
+/* Returns whether the pod no longer has the observed failure. A pod at its gate has ready containers. */
 static bool ends_observation(const struct symptom *s, enum symptom_reason now,
                              const struct object *pod)
 {
