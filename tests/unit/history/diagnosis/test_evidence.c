@@ -1,8 +1,6 @@
 /* Tests that a verdict says no more than its evidence: late failures, effective inputs, dependencies and nodes. */
 #include "history/diagnosis/web_log.h"
 
-#include "proto/codec/base64.h"
-
 #define IMAGE(name)    "'image':'" name "'"
 #define DIGEST(digit)  "'imageID':'repo@sha256:00000000000" digit "'"
 #define RUNS(digest)   STATUS("True", "'ready':true," digest)
@@ -27,24 +25,6 @@ static void crash(struct fixture *s, int64_t at_ms, int number, bool restarts)
                   *again = mem_printf(STATUS("True", "'ready':true,'restartCount':%d"), number);
     write_at(s, at_ms, NODE, EVENT_STATUS, kind_pod, "web-0", ended);
     if (restarts) write_at(s, at_ms + SECOND, NODE, EVENT_STATUS, kind_pod, "web-0", again);
-}
-
-static void expect_headline(struct fixture *s, const char *logs, const char *start)
-{
-    container_logs = logs;
-    mem_auto char *json = ask(s, what_broke_with_logs,
-                              (struct past_params){.resource = "sts", .ns = "shop", .name = "web"});
-    const char *summary = strstr(json, "\"summary\":\"");
-    if (!summary || !str_starts(str_of(summary + strlen("\"summary\":\"")), start))
-        fail_msg("not '%s': %s", start, json);
-}
-
-static void expect_with_log(struct fixture *s, const char *log, const char *start)
-{
-    buf_auto struct buf header = BUF_INIT;
-    buf_puts(&header, "web-0:");
-    base64_encode(str_of(log), &header);
-    expect_headline(s, header.data, start);
 }
 
 static void a_version_that_always_crashes_is_the_cause_however_long_it_takes(void **state)

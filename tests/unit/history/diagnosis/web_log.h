@@ -4,6 +4,7 @@
 #include "history/query/shop_log.h"
 
 #include "history/diagnosis/diagnosis.h"
+#include "proto/codec/base64.h"
 
 enum { NOW = 1000 * MINUTE, LATELY = NOW - 5 * MINUTE };
 #define NODE "system:node:n2"
@@ -89,3 +90,21 @@ static inline unsigned draw(uint64_t *seed, size_t below)
 }
 
 #define on_log(test) cmocka_unit_test_setup_teardown(test, scratch_setup, scratch_teardown)
+
+static inline void expect_headline(struct fixture *s, const char *logs, const char *start)
+{
+    container_logs = logs;
+    mem_auto char *json = ask(s, what_broke_with_logs,
+                              (struct past_params){.resource = "sts", .ns = "shop", .name = "web"});
+    const char *summary = strstr(json, "\"summary\":\"");
+    if (!summary || !str_starts(str_of(summary + strlen("\"summary\":\"")), start))
+        fail_msg("not '%s': %s", start, json);
+}
+
+static inline void expect_with_log(struct fixture *s, const char *log, const char *start)
+{
+    buf_auto struct buf header = BUF_INIT;
+    buf_puts(&header, "web-0:");
+    base64_encode(str_of(log), &header);
+    expect_headline(s, header.data, start);
+}
