@@ -360,3 +360,27 @@ def other_tenants_operator_stops_later(s: Stage) -> None:
     s.colleague().delete("platform/deploy/keeper")
     time.sleep(10)
     s.fails(lambda: s.condition("ns/review", "NamespaceFinalizersRemaining") == "True")
+
+
+@incident("deploy/web", options=SIMULATED)
+def last_pod_of_rollout_exceeds_quota(s: Stage) -> None:
+    """A release requests more memory. Its first pod fits in the quota and works, but the next does not."""
+    install(s, manifest("quota/memory", spec={"hard": {"requests.memory": "550Mi"}}))
+    install(s, app(s, "deploy/web", replicas=3, resources={"requests": {"memory": "100Mi"}}))
+    bookkeeping(s, "deploy/web", "quota/memory", "ns/shop")
+    s.culprit.edit_container("deploy/web", resources={"requests": {"memory": "200Mi"}})
+    s.blame(s.culprit, "deploy/web")
+    s.fails(lambda: s.warned("exceeded quota"))
+
+
+@incident("sts/web", options=SIMULATED)
+def jobs_leave_room_for_half_a_scale_up(s: Stage) -> None:
+    """Two Jobs that never end take most of a quota, so only the first pod of the usual scale-up fits."""
+    install(s, manifest("quota/pods", spec={"hard": {"pods": "4"}}), app(s, "sts/web"))
+    bookkeeping(s, "sts/web", "ns/shop")
+    image = s.images.push("export", "1.0.0", "exec sleep 1d")
+    s.culprit.create(*(manifest(f"job/export{n}", spec=job_spec("export", image)) for n in (1, 2)))
+    s.blame(s.culprit, "job/export1", "job/export2")
+    time.sleep(5)
+    s.colleague().scale("sts/web", 3)
+    s.fails(lambda: s.warned("exceeded quota"))

@@ -129,13 +129,47 @@ void suspect_creation(struct analysis *a, const char *why)
                     LINK(FACT_INPUT | (is_remote ? FACT_UNRELATED : 0), why));
 }
 
+static bool is_rolled_out(const struct object *o)
+{
+    struct mp status = object_status_root(o);
+    int64_t wanted = object_wanted_pods(o);
+    return wanted && object_observed_generation(o, 0) >= object_generation(o) &&
+           value_int(status, "readyReplicas", 0) >= wanted &&
+           value_int(status, "updatedReplicas", 0) >= wanted;
+}
+
+/* The first pods of a scale-up or a rollout may work, and only a later one lack room. Returns the creation of the
+ * newest pod when the subject last had all of them, or 0. */
+static uint64_t last_complete_pod(struct analysis *a)
+{
+    struct timeline *t = a->symptom->subject;
+    for (size_t i = timeline_fold(a->window, t); i--;) {
+        const struct object_change *c = &t->changes[i];
+        if (c->event->revision > a->onset || !is_rolled_out(c->before)) continue;
+        struct pod_run run = workload_last_run(a->window, t, instant_of(c->event));
+        return run.pod ? run.pod->id->created_revision : 0;
+    }
+    return 0;
+}
+
+static bool experiment_since_complete(struct analysis *a, uint64_t good)
+{
+    uint64_t complete = last_complete_pod(a), worked_after = a->worked_after;
+    if (!complete || complete >= good) return false;
+    a->worked_after = complete;
+    if (experiment_run(a, complete)) return true;
+    a->worked_after = worked_after;
+    return false;
+}
+
 /* Pods that were preempted may have started while the change that displaced them was still being rolled out. */
 static bool experiment_with_rollouts(struct analysis *a, uint64_t good)
 {
     const struct symptom *s = a->symptom;
     uint64_t earlier = analysis_revision_before(a, MOUNT_MS);
     bool was_preempted = false;
-    if (experiment_run(a, good) || experiment_behind_last_rollout(a, good)) return true;
+    if (experiment_run(a, good) || experiment_since_complete(a, good)) return true;
+    if (experiment_behind_last_rollout(a, good)) return true;
     analysis_each_symptom(other, a)
         was_preempted |= other->subject == s->subject && other->reason == SYMPTOM_PREEMPTED &&
                          symptom_overlaps(other, s->from, s->from);
