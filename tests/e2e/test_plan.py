@@ -85,6 +85,8 @@ HARMFUL = [
     ([policy("api", ingress=[FROM_WEB | {"ports": [{"port": 80}]}])], "now network Service/api", ""),
     ([policy("web", policyTypes=["Egress"], egress=[TO_API])], "now network Deployment/web", ""),
     ([edit(ROLE, "rules.0.verbs", ["get"])], "now rights Deployment/api", "rules[0].verbs[1]"),
+    ([edit(SHOP[2], "metadata.labels", {"version": "2"}), edit(ROLE, "rules.0.verbs", ["get"])],
+     "now rights Deployment/api", "rules[0].verbs[1]"),
     ([edit(API, f"{POD}.automountServiceAccountToken", False)], "now rights Deployment/api", "Token"),
     ([edit(CRD, "spec.versions.0.schema.openAPIV3Schema.properties.spec.properties.size", None)],
      "now data Widget/one", "size.type"),

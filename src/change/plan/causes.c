@@ -94,6 +94,12 @@ static void causes_add(struct buf *candidates, struct arena *memory, struct part
     buf_append(candidates, &c, sizeof c);
 }
 
+/* A chart changes the labels of all its objects with each version. Within a namespace, only those of pods select. */
+static bool causes_is_mere_label(const struct plan_step *s, const struct changed_field *f)
+{
+    return s->key.ns && s->key.kind != kind_pod && str_starts(str_of(f->path), "metadata.labels");
+}
+
 static void causes_add_step(struct buf *candidates, struct arena *memory,
                             const struct consequence *c, struct plan_step *s, fact_set connection)
 {
@@ -102,7 +108,9 @@ static void causes_add_step(struct buf *candidates, struct arena *memory,
     causes_add(candidates, memory, (struct part){s, only_field},
                connection | (s->verb >= PLAN_DELETE ? FACT_FITS : FACT_UNRELATED), 0);
     for (const struct changed_field *f = s->fields; f; f = f->next) {
-        unsigned place = path_find(str_of(f->path), reason_rows[c->reason].fields);
+        unsigned place = causes_is_mere_label(s, f)
+                             ? 0
+                             : path_find(str_of(f->path), reason_rows[c->reason].fields);
         /* A step that was refused has removed nothing. */
         fact_set facts = s->has_effect || f->after.type ? causes_field_facts(c, f, place) : 0;
         if (facts)

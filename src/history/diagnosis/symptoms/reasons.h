@@ -109,7 +109,8 @@ struct reason_row {
       .fields = "hard|resources|default|defaultRequest|replicas|strategy")                         \
     X(REFERENCE, .word = "reference", .depth = 300,                                                \
       .fields = "secretName|claimName|storageClassName|ingressClassName|serviceAccountName|"       \
-                "scaleTargetRef|certificateRefs|parentRefs|backendRefs|service|resources|served")  \
+                "scaleTargetRef|certificateRefs|parentRefs|backendRefs|serviceName|service|"       \
+                "resources|served")                                                                \
     X(REFUSED, .word = "refused", .depth = 120,                                                    \
       .traits = TRAIT_PODS | TRAIT_DECIDED | TRAIT_REJECTED,                                       \
       .kinds = "admissionregistration.k8s.io",                                                     \
