@@ -77,7 +77,8 @@ struct import_type *import_add_type(struct import_plan *p, const struct api_type
     bool is_custom = !kind_by_gvk(str_of(api->api_version), str_of(api->kind), NULL);
     *t = (struct import_type){.api = *api,
                               .info = info,
-                              .rank = import_rank(info->order, is_custom),
+                              .rank =
+                                  import_rank(info->order, !kind_builtin_by_key(str_of(api->key))),
                               .is_custom = is_custom};
     map_put(&p->types, api->key, strlen(api->key), t);
     return t;
