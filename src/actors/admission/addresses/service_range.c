@@ -2,6 +2,8 @@
 
 #include "proto/settings/setting.h"
 
+#include <stdlib.h>
+
 /* The limits of a range and of its band match Kubernetes. */
 enum { HOST_BITS_MAX = 64, HOST_BITS_MIN = 3, BAND_SHARE = 16, BAND_MAX = 256 };
 enum { POOL_BITS = 20, CLASSIC_BITS_MIN = 4 };
