@@ -94,10 +94,12 @@ static void causes_add(struct buf *candidates, struct arena *memory, struct part
     buf_append(candidates, &c, sizeof c);
 }
 
-/* A chart changes the labels of all its objects with each version. Within a namespace, only those of pods select. */
+/* Within a namespace, only the labels of pods are selected, and hardly those that a chart changes with each version. */
 static bool causes_is_mere_label(const struct plan_step *s, const struct changed_field *f)
 {
-    return s->key.ns && s->key.kind != kind_pod && str_starts(str_of(f->path), "metadata.labels");
+    struct str path = str_of(f->path);
+    if (text_has(path, "labels[\"app.kubernetes.io/version|labels[\"helm.sh/chart")) return true;
+    return s->key.ns && s->key.kind != kind_pod && str_starts(path, "metadata.labels");
 }
 
 static void causes_add_step(struct buf *candidates, struct arena *memory,
