@@ -91,7 +91,7 @@ struct reason_row {
       .fields = "paused")                                                                          \
     X(PERMISSIONS, .word = "rights", .depth = 140, .typical = FAILURE_DENIED | FAILURE_LOGIN,      \
       .kinds = "rbac.authorization.k8s.io",                                                        \
-      .fields = "rules|subjects|serviceAccountName|automountServiceAccountToken|labels.rbac")           \
+      .fields = "rules|subjects|serviceAccountName|automountServiceAccountToken|labels.rbac")      \
     X(PILE_UP, .word = "pile-up", .depth = 170)                                                    \
     X(PLACEMENT, .word = "placement", .of_pods = "without a suitable node", .depth = 90,           \
       .traits = TRAIT_PODS | TRAIT_DECIDED | TRAIT_UNPLACED | TRAIT_CONTESTED | TRAIT_TRANSIENT,   \
