@@ -2,11 +2,9 @@
 #pragma once
 
 #include "base/map.h"
+#include "base/word_match.h"
 #include "proto/codec/mp_search.h"
 
-/* Returns whether the text contains any of these parts, which "|" separates. A part never matches a piece of a word.
- * Capitals divide words too, so "FailedMount" has "Mount", but not "Fail". */
-bool text_has(struct str text, const char *parts);
 /* Returns whether the text contains the name as a whole word. */
 bool text_names(struct str text, struct str name);
 /* Returns the rest of the text after the first occurrence of `part`, or an empty string. */
