@@ -26,6 +26,13 @@ bool str_ends(struct str a, const char *suffix)
     return a.n >= n && memcmp(a.p + a.n - n, suffix, n) == 0;
 }
 
+bool str_is_one_of(struct str a, const char *texts)
+{
+    for (struct str rest = str_of(texts), text; str_split(&rest, '|', &text);)
+        if (str_eq(a, text)) return true;
+    return false;
+}
+
 bool str_split(struct str *rest, char separator, struct str *head)
 {
     if (!rest->p) return false;

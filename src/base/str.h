@@ -44,6 +44,7 @@ static inline bool str_is(struct str a, const char *z)
 int str_cmp(struct str a, struct str b); /* Compares bytewise, which is how etcd orders keys. */
 bool str_starts(struct str a, const char *prefix);
 bool str_ends(struct str a, const char *suffix);
+bool str_is_one_of(struct str a, const char *texts); /* The texts are separated by "|". */
 /* Stores the text before the next `separator` in *head, and advances *rest past that separator. The last piece sets
  * rest->p to NULL, and the next call then returns false. */
 bool str_split(struct str *rest, char separator, struct str *head);

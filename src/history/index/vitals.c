@@ -1,12 +1,14 @@
 #include "history/index/vitals.h"
 
 #include "actors/controllers/common/object_body.h"
+#include "base/word_match.h"
 #include "history/index/texts.h"
 #include "history/replay/caller_finder.h"
 #include "proto/log/erased_entry.h"
 #include "proto/log/recording.h"
 #include "proto/object/disruption_budget.h"
 
+#include <ctype.h>
 #include <xxhash.h>
 
 /* --- names --- */
@@ -48,44 +50,45 @@ static uint32_t family_of_pod(struct str ns, struct str name)
 
 /* --- statuses --- */
 
-static bool has_any(struct str text, const char *parts)
-{
-    for (struct str rest = str_of(parts), part; text.n && str_split(&rest, '|', &part);)
-        for (size_t i = 0; i + part.n <= text.n; i++)
-            if (text.p[i] == *part.p && !memcmp(text.p + i, part.p, part.n)) return true;
-    return false;
-}
-
 static struct str text_at(struct mp value, const char *path)
 {
     return mp_str(mp_path(value, path));
 }
 
 /* Kubernetes does not say which value of a condition is the good one, but the names follow conventions. */
+#define FAILURE_WORDS "Fail|Failed|Failing|Failure|Failures|Error|Errors|Errored"
 #define BAD_IF_TRUE                                                                                \
-    "Fail|Error|Degraded|Pressure|Unavailable|Unhealthy|Stalled|Invalid|Conflicted|Problem|"       \
-    "Deadlock"
+    FAILURE_WORDS "|Degraded|Pressure|Unavailable|Unhealthy|NotReady|Stalled|Invalid|Conflicted|"  \
+                  "Problem|Problems|Deadlock"
 #define BAD_IF_FALSE                                                                               \
     "Ready|Available|Succeeded|Healthy|Synced|Accepted|Programmed|Resolved|Established|Valid|"     \
-    "Reconciled|AbleTo|ScalingActive|Admitted|" BUDGET_CONDITION
+    "Validated|Validation|Reconciled|AbleTo|ScalingActive|Admitted|" BUDGET_CONDITION
 
-#define BAD_REASONS "Fail|Error|Invalid|NotFound|Missing|Exceeded|Denied|Forbidden|TooMany"
-#define BAD_PHASES  "Fail|Error|Degraded|Lost|Unhealthy|NotReady"
+#define BAD_REASONS FAILURE_WORDS "|Invalid|NotFound|Missing|Exceeded|Denied|Forbidden|TooMany"
+#define BAD_PHASES  FAILURE_WORDS "|Degraded|Lost|Unhealthy|NotReady"
 
 bool vitals_names_failure(struct str text)
 {
-    return has_any(text, BAD_REASONS "|" BAD_PHASES);
+    return text_has(text, BAD_REASONS "|" BAD_PHASES);
+}
+
+/* A reason such as "NoErrors" names a failure only to deny it. */
+static bool is_negated(struct str reason)
+{
+    size_t length = reason.n ? 1 : 0;
+    while (length < reason.n && islower((unsigned char)reason.p[length])) length++;
+    return str_is_one_of((struct str){reason.p, length}, "No|Not|None");
 }
 
 static bool condition_is_bad(struct mp condition)
 {
     struct str type = text_at(condition, "type"), reason = text_at(condition, "reason");
     bool is_true = mp_is(mp_get(condition, "status"), "True");
-    if (has_any(type, BAD_IF_TRUE)) return is_true;
-    if (has_any(type, BAD_IF_FALSE) && !is_true)
-        return mp_is(mp_get(condition, "status"), "False") || has_any(reason, "Unknown");
-    return has_any(reason, BAD_REASONS) && !str_starts(reason, "No") &&
-           (!is_true || has_any(type, "Limited"));
+    if (text_has(type, BAD_IF_TRUE)) return is_true;
+    if (text_has(type, BAD_IF_FALSE) && !is_true)
+        return mp_is(mp_get(condition, "status"), "False") || text_has(reason, "Unknown");
+    if (is_true && !text_has(type, "Limited")) return false;
+    return text_has(reason, BAD_REASONS) && !is_negated(reason);
 }
 
 /* Conditions may be nested, as in the `parents` of an HTTPRoute. */
@@ -97,7 +100,8 @@ static struct mp find_failure(struct mp status, struct str type, int depth)
         while (str_eq(it.key, key) && mp_iter_next(&c))
             if (condition_is_bad(c.value) && (!type.n || str_eq(type, text_at(c.value, "type"))))
                 return c.value;
-        /* A status may list thousands of resources, and searching their bytes is faster than walking them. */
+        /* A status may list thousands of resources. Bytes that lack the key cannot hold that member, so the search
+         * only saves the walk, which decides. */
         if (!memmem(it.value.raw.p, it.value.raw.n, key.p, key.n)) continue;
         struct mp nested = find_failure(it.value, type, depth - 1);
         if (nested.type == MP_MAP) return nested;
@@ -114,7 +118,7 @@ static struct mp bad_phase(struct mp status)
             if (str_is(it.key, keys[i]))
                 phases[i] = str_is(it.key, "health") ? mp_get(it.value, "status") : it.value;
     for (size_t i = 0; i < COUNT_OF(keys); i++)
-        if (has_any(mp_str(phases[i]), BAD_PHASES)) return phases[i];
+        if (text_has(mp_str(phases[i]), BAD_PHASES)) return phases[i];
     return (struct mp){0};
 }
 
@@ -182,6 +186,12 @@ bool kind_only_mirrors(const struct kind *kind)
 {
     return kind == kind_lease || kind_is_of_recorder(kind) ||
            strcmp(kind->resource, "ipaddresses") == 0;
+}
+
+bool user_derives_slices(struct str user)
+{
+    return str_is(user, "system:serviceaccount:kube-system:endpointslice-controller") ||
+           str_is(user, "system:serviceaccount:kube-system:endpointslicemirroring-controller");
 }
 
 static enum vitals_role role_of(const struct kind *kind)
@@ -273,12 +283,23 @@ struct vitals_scan {
     bool needs_documents; /* The vitals of the current event depend on them. */
 };
 
+/* These controllers write most of a recording, and nothing that a user asked them for directly. */
+static bool is_busy_controller(struct str user)
+{
+    const char *prefix = "system:serviceaccount:kube-system:";
+    if (!str_starts(user, prefix)) return false;
+    return str_is_one_of((struct str){user.p + strlen(prefix), user.n - strlen(prefix)},
+                         "replicaset-controller|deployment-controller|statefulset-controller|"
+                         "job-controller|cronjob-controller|endpoint-controller|"
+                         "generic-garbage-collector|pod-garbage-collector") ||
+           user_derives_slices(user);
+}
+
 static bool may_be_user(struct vitals_scan *s, const struct txn *txn)
 {
     return past_is_person(txn->user) || past_is_person(past_impersonator(&s->callers, txn)) ||
            (str_starts(txn->user, "system:serviceaccount:") && request_id_is_given(&txn->request) &&
-            !has_any(txn->user,
-                     ":replicaset-|:deployment-|:statefulset-|job-controller|:endpoint|garbage"));
+            !is_busy_controller(txn->user));
 }
 
 static bool vitals_see_head(void *ctx, const struct txn *txn, uint64_t revision,
@@ -289,7 +310,7 @@ static bool vitals_see_head(void *ctx, const struct txn *txn, uint64_t revision,
     bool is_attribution = e->type == EVENT_ATTRIBUTED;
     if (e->kind == kind_event) return e->type == EVENT_CREATED || e->type == EVENT_UPDATED;
     if ((!is_attribution && !event_changes_object(e->type)) || kind_only_mirrors(e->kind) ||
-        (e->kind == kind_endpointslice && (txn->cause || has_any(txn->user, "endpointslice"))))
+        (e->kind == kind_endpointslice && (txn->cause || user_derives_slices(txn->user))))
         return false;
     v->type = e->type;
     v->role = role_of(e->kind);

@@ -6,7 +6,7 @@
 
 #include "history/index/chunk_file.h"
 
-enum { VITALS_FORMAT = 5 };
+enum { VITALS_FORMAT = 6 };
 enum { VITALS_SIZE_UNIT = 256, VITALS_UNKNOWN_COUNT = UINT16_MAX };
 
 enum vitals_role {
@@ -58,6 +58,8 @@ bool vitals_pod_needs_devices(const struct doc *body);
 
 /* These kinds change often, and only mirror the state of other objects. */
 bool kind_only_mirrors(const struct kind *kind);
+/* Returns whether the user is a controller whose EndpointSlices say no more than the Endpoints do. */
+bool user_derives_slices(struct str user);
 
 /* Returns whether the text has a reason or a phase that conventionally means a failure. */
 bool vitals_names_failure(struct str text);

@@ -2,9 +2,7 @@
 
 static bool is_one_of(struct mp value, const char *texts)
 {
-    for (struct str rest = str_of(texts), text; str_split(&rest, '|', &text);)
-        if (value.type == MP_STR && str_eq(value.s, text)) return true;
-    return false;
+    return value.type == MP_STR && str_is_one_of(value.s, texts);
 }
 
 bool mp_has_member(struct mp value, const char *key, const char *texts)

@@ -71,7 +71,7 @@ static bool reading_wants(void *ctx, const struct txn *txn, uint64_t revision,
         return false;
     /* Only the EndpointSlices that users write say more than the Endpoints do. */
     if (e->kind == kind_endpointslice &&
-        (!past_is_origin(txn, e) || text_has(txn->user, "endpointslice|endpointslicemirroring")))
+        (!past_is_origin(txn, e) || user_derives_slices(txn->user)))
         return false;
     /* Events about nodes and users are stored in these two namespaces. */
     if (e->kind == kind_event && r->cluster_scope)
