@@ -1,10 +1,14 @@
 """`logship upgrade`, as docs/run/upgrade.md describes it. test_upgrade.py and test_machines.py upgrade by hand."""
+import http.client
+import http.server
+import json
 import os
 import pathlib
 import re
 import signal
 import socket
 import subprocess
+import threading
 import time
 import unittest
 import urllib.parse
@@ -317,6 +321,56 @@ class SingleMaster(unittest.TestCase):
         self.assertIn("The log moves from format 9", confirmed.stdout)
         self.assertEqual(self.create_new_kind()[0], 201)
         self.assertNotIn("confirm", until_well(m))
+
+    def test_a_status_from_before_the_replay_accuses_nobody(self) -> None:
+        """A master that has just started does not know the record yet, and so reports the newest log format."""
+        machines, earlier = Machines(), packages.format_9_program()
+        self.addCleanup(machines.close)
+        m = self.master = machines.add("a")
+        m.program = earlier
+        m.set_up("init", "--no-node")
+        m.program = machines.dir / "logship"
+        self.restart(earlier)
+        packages.link(m.program, LOGSHIP)
+        caught_up, early_answers = threading.Event(), []
+
+        class SlowReplay(http.server.BaseHTTPRequestHandler):
+            """This proxy reports such a status after a restart, until a read of the record has waited for the log."""
+
+            def do_GET(self) -> None:
+                body = self.rfile.read(int(self.headers.get("Content-Length", 0))).decode()
+                try:
+                    status, answer = (200, "ok") if self.path == "/readyz" else m.call(self.command, self.path,
+                                                                                       body or None)
+                except (OSError, http.client.HTTPException):
+                    return
+                if self.path == RECORD:
+                    caught_up.set()
+                if self.path == "/logship/status" and "upgrade" in answer and not caught_up.is_set():
+                    answer["logFormat"] = answer["masters"][0]["format"]
+                    early_answers.append(answer.pop("upgrade"))
+                text = json.dumps(answer).encode()
+                self.send_response(status)
+                self.send_header("Content-Length", str(len(text)))
+                self.send_header("Connection", "close")
+                self.end_headers()
+                self.wfile.write(text)
+            do_POST = do_GET
+
+            def log_message(self, *_: object) -> None:
+                pass
+        proxy = http.server.ThreadingHTTPServer(("127.0.0.1", 0), SlowReplay)
+        threading.Thread(target=proxy.serve_forever, daemon=True).start()
+        self.addCleanup(proxy.server_close)
+        self.addCleanup(proxy.shutdown)
+
+        def restart_when_asked(line: str) -> None:
+            if asked_master(line):
+                caught_up.clear()
+                self.restart(LOGSHIP)
+        status, output = drive([LOGSHIP, "upgrade", "--server", f"http://127.0.0.1:{proxy.server_port}",
+                                "--ignore-check=preflight,backup", *quick_options()], restart_when_asked, m.scratch)
+        self.assertEqual((status, bool(early_answers), m.get("/logship/status")["logFormat"]), (0, True, 9), output)
 
     def test_a_node_that_is_down_is_left_out(self) -> None:
         machines = Machines()

@@ -58,6 +58,9 @@ MUST_CHECK int upgrade_list_older_nodes(struct upgrade *u, const char *version, 
 MUST_CHECK int upgrade_ask_restart(struct upgrade *u, struct upgrade_member *m, bool is_dry_run,
                                    struct error *err);
 
+/* Reads the record, and then the cluster's status again, so that the status is not older than the record. */
+MUST_CHECK int upgrade_read_record(struct upgrade *u, struct upgrade_record *out,
+                                   struct error *err);
 MUST_CHECK int stored_record_read(struct session *s, struct upgrade_record *out, struct error *err);
 /* Creates the record, or updates it if `exists` is set. */
 MUST_CHECK int stored_record_write(struct session *s, const struct upgrade_record *r, bool exists,

@@ -19,6 +19,17 @@ static void record_from_status(struct mp status, struct upgrade_record *out)
     snprintf(out->to, sizeof out->to, "%.*s", STR_ARGS(mp_str(mp_path(status, "upgrade.to"))));
 }
 
+int upgrade_read_record(struct upgrade *u, struct upgrade_record *out, struct error *err)
+{
+    int rc = stored_record_read(u->cluster.api, out, err);
+    if (rc) return rc;
+    /* A master that has just started reports its status before it has replayed the record, and so with a wrong log
+     * format. The read above has waited for the replay. Without a leader, the earlier status is the best there is. */
+    struct error ignored;
+    (void)!cluster_processes_refresh(&u->cluster, &ignored);
+    return 0;
+}
+
 int upgrade_open(struct upgrade *u, const struct upgrade_options *o, struct error *err)
 {
     struct cluster_processes *c = &u->cluster;
@@ -31,7 +42,7 @@ int upgrade_open(struct upgrade *u, const struct upgrade_options *o, struct erro
                          "this is a recording. To upgrade a recorder, start the new version");
     u->masters = mem_zalloc((c->master_count + 1) * sizeof *u->masters);
     for (size_t i = 0; i < c->master_count; i++) u->masters[i].process = &c->masters[i];
-    rc = stored_record_read(c->api, &u->stored, err);
+    rc = upgrade_read_record(u, &u->stored, err);
     if (!rc && !u->stored.exists) record_from_status(cluster_processes_status(c), &u->stored);
     return rc;
 }

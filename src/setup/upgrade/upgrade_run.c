@@ -289,7 +289,7 @@ static int check_way_back(struct upgrade *u, struct error *err)
     const struct upgrade_record *r = &u->plan.record;
     struct upgrade_record now;
     if (!r->exists || u->plan.is_rollback) return 0;
-    int rc = stored_record_read(u->cluster.api, &now, err);
+    int rc = upgrade_read_record(u, &now, err);
     if (rc) return rc;
     int64_t format = mp_i64(mp_get(cluster_processes_status(&u->cluster), "logFormat"), 0);
     if (now.exists && now.log_format == r->log_format && strcmp(now.to, r->to) == 0 &&
