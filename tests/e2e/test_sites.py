@@ -220,7 +220,9 @@ class Mishaps(SitesTest):
         eventually(lambda: "may lack the changes" in run(b, ["kubectl", "get", "namespaces"]).stderr)
         a.start("master")
         eventually(lambda: response_of(b, "/readyz").status, equals=200)
-        self.assertIn("only 1 of the 2 masters", a.call("POST", "/logship/sites?switch=west")[1]["message"])
+        # The standby master is ready once it hears from the leader, which gets its next report only later.
+        eventually(lambda: self.assertIn("only 1 of the 2 masters",
+                                         a.call("POST", "/logship/sites?switch=west")[1]["message"]), equals=None)
         advised(b, "START_STANDBY", c.address).follow("logship site remove")
         c.start("master")
         advised(c, "FOLLOW_AGAIN", "was removed")
