@@ -3,6 +3,6 @@
 
 #include "base/str.h"
 
-/* Returns whether the text contains any of these parts, which "|" separates. A part never matches a piece of a word.
- * Capitals divide words too, so "FailedMount" has "Mount", but not "Fail". */
+/* Returns whether the text contains any of the "|"-separated alternatives in `parts`. Only whole words match. A capital
+ * letter starts a new word, so "FailedMount" contains "Mount", but not "Fail". */
 bool text_has(struct str text, const char *parts);

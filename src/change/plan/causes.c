@@ -94,7 +94,8 @@ static void causes_add(struct buf *candidates, struct arena *memory, struct part
     buf_append(candidates, &c, sizeof c);
 }
 
-/* Within a namespace, only the labels of pods are selected, and hardly those that a chart changes with each version. */
+/* Returns whether the field is a label that selectors are unlikely to use: a chart's version label, or a label of a
+ * namespaced object other than a pod. */
 static bool causes_is_mere_label(const struct plan_step *s, const struct changed_field *f)
 {
     struct str path = str_of(f->path);

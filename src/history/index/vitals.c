@@ -100,8 +100,8 @@ static struct mp find_failure(struct mp status, struct str type, int depth)
         while (str_eq(it.key, key) && mp_iter_next(&c))
             if (condition_is_bad(c.value) && (!type.n || str_eq(type, text_at(c.value, "type"))))
                 return c.value;
-        /* A status may list thousands of resources. Bytes that lack the key cannot hold that member, so the search
-         * only saves the walk, which decides. */
+        /* A status may list thousands of resources. If the key appears nowhere in a value's bytes, the value has no
+         * nested conditions, and need not be decoded. */
         if (!memmem(it.value.raw.p, it.value.raw.n, key.p, key.n)) continue;
         struct mp nested = find_failure(it.value, type, depth - 1);
         if (nested.type == MP_MAP) return nested;

@@ -23,8 +23,8 @@ int upgrade_read_record(struct upgrade *u, struct upgrade_record *out, struct er
 {
     int rc = stored_record_read(u->cluster.api, out, err);
     if (rc) return rc;
-    /* A master that has just started reports its status before it has replayed the record, and so with a wrong log
-     * format. The read above has waited for the replay. Without a leader, the earlier status is the best there is. */
+    /* A master that is still replaying its log may report a wrong log format. The read above is linearizable, so the
+     * replay has now finished. If no master answers, the previous status stays in use. */
     struct error ignored;
     (void)!cluster_processes_refresh(&u->cluster, &ignored);
     return 0;

@@ -1,12 +1,12 @@
-/* Traces a difference between two pods that admission has made to the webhook, policy or LimitRange behind it. */
+/* Finds the webhook, policy or LimitRange that made the failing pod differ from the last pod that worked. */
 #include "history/diagnosis/causes/inputs.h"
 #include "proto/codec/json.h"
 
 /* What admission did to a field, and the text of the mutating webhooks and policies that may have done it. */
 struct mutation {
     struct buf values, rules;
-    bool
-        is_whole; /* It added the field or no longer does, as opposed to giving it another value. */
+    /* Admission added the field or stopped adding it, as opposed to changing its value. */
+    bool is_whole;
 };
 
 /* Rules select namespaces by their labels. Webhooks also take instructions, such as a cloud role or the request for a
@@ -49,12 +49,12 @@ void see_admitted_field(void *ctx, const struct difference *d)
     struct mp asked = timeline_template(w, s->subject, c.bad);
     struct str field = d->path;
     struct timelines mutators = {0};
-    /* The template may have changed the field too, and admission have rewritten its value. */
+    /* A changed template explains the field, unless the pod has a value that the template lacks. */
     if (paths_overlap(buf_str(&p->explained), d->path) &&
         (d->after.type != MP_STR || asked.type != MP_MAP || mp_has_part(asked, d->after)))
         return;
     buf_auto struct buf words = BUF_INIT;
-    /* An injected value that only changes may follow the pod, as its version does. */
+    /* Only a newly injected field contributes words. A changed one may just mirror the pod, such as its version. */
     if (d->before.type == MP_END) put_own_words(d->after, d->before, false, &words);
     mutation.is_whole = d->before.type == MP_END || d->after.type == MP_END;
     fact_set facts = examine_pod_field(own, &(struct changed_field){NULL, d->path, d->before,

@@ -18,8 +18,8 @@ struct analysis {
     struct str last_words, healthy_log;
     struct verdict verdict;
     size_t cap;
-    fact_set
-        circumstances; /* The facts that apply to each suspect, unless it is proven, needed or named. */
+    /* The facts that apply to each suspect, unless it is proven, needed or named. */
+    fact_set circumstances;
     bool asks_for_more; /* The result of is_denied_without_loss for pods that have never worked. */
     /* The subject came to work after this revision, so what was created before it is a precondition and no cause. */
     uint64_t worked_after;

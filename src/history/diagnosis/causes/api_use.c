@@ -31,7 +31,7 @@ static void follow_account(struct analysis *a, uint64_t since)
     uint64_t renewed = analysis_revision_before(a, HOUR_MS);
     if (since < renewed) since = renewed;
     if (since < pod->id->created_revision) since = pod->id->created_revision;
-    /* Any other server may say the same, so the account must at least have a use for the API. */
+    /* Any server may answer "unauthorized". It counts as the API's answer only if the account has a role of its own. */
     bool fits = text_has_phrase(a->errors, "unauthorized|provide credentials") &&
                 !text_has(a->errors, "http://") &&
                 account_has_rule_for(a->all, account, STR(""), STR(""));
@@ -81,7 +81,7 @@ static void follow_definitions(struct analysis *a, uint64_t since)
     }
 }
 
-/* The API says so in one line, as in `jobs.batch "migrate" not found`. */
+/* Returns whether one line of the errors reports the object as missing, as `jobs.batch "migrate" not found` does. */
 static bool is_reported_missing(const struct analysis *a, const struct timeline *t)
 {
     for (struct str rest = a->errors, line; rest.n && str_split(&rest, '\n', &line);)

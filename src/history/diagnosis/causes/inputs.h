@@ -13,12 +13,13 @@ struct pod_inputs {
     struct str text;                       /* What pod_put_text gives for `pod`. */
     bool is_initializing; /* An init container fails, so the others have not run yet. */
     bool is_script;       /* It runs a shell script, so its text shows what it reads. */
-    struct buf differing,
-        explained; /* The paths at which the pods differ, and those that the template explains. */
+    /* The paths at which the pods differ, and those that the template explains. */
+    struct buf differing, explained;
 };
 
 /* The context of the comparison is a struct pod_inputs. */
 examine_fn examine_pod_field;
-/* Suspects the changes that made admission give the failing pod this difference, unless its template explains it.
- * `ctx` is a comparison as for examine_pod_field. */
+/* Takes a field in which the failing pod differs from the last pod that worked. If the template does not explain the
+ * difference, adds the changes to admission control that may have caused it as suspects. `ctx` is a comparison as for
+ * examine_pod_field. */
 void see_admitted_field(void *ctx, const struct difference *d);

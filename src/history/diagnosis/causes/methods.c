@@ -138,8 +138,8 @@ static bool is_rolled_out(const struct object *o)
            value_int(status, "updatedReplicas", 0) >= wanted;
 }
 
-/* The first pods of a scale-up or a rollout may work, and only a later one lack room. Returns the creation of the
- * newest pod when the subject last had all of them, or 0. */
+/* Finds the last time at which the workload was fully rolled out. Returns the revision that created its newest pod at
+ * that time, or 0. Later pods prove nothing, because a rollout may start a few before it runs out of capacity. */
 static uint64_t last_complete_pod(struct analysis *a)
 {
     struct timeline *t = a->symptom->subject;

@@ -105,7 +105,8 @@ static bool is_operator_itself(const struct reaction *r, struct timeline *t)
                   text_after(r->program, ":"));
 }
 
-/* Returns whether the change touched an annotation or label in the domain of the object's own API group. */
+/* Returns whether the change touched an annotation or label whose prefix is the object's API group, as
+ * "autoscaling.keda.sh/paused" is for a ScaledObject. */
 static bool annotates_for_operator(struct window *w, const struct object_change *c)
 {
     buf_auto struct buf keys = BUF_INIT;

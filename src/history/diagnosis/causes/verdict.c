@@ -282,7 +282,7 @@ static void read_failure(struct analysis *a)
     enum failure_class said =
         s->reason == SYMPTOM_PROBE ? FAILURE_UNKNOWN : failure_classify(s->message, &text, &errors);
     if (said) a->verdict.failure = said;
-    /* A shell exits with this code if it finds no such program. */
+    /* Exit code 127 is how a shell reports "command not found". */
     if (!a->verdict.failure && text_has(s->message, "exited with code 127"))
         a->verdict.failure = FAILURE_IMAGE;
     read_last_words(a);
