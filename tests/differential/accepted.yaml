@@ -210,6 +210,13 @@
   seen:
     - {scenario: legacy-behavior, step: change a field that the update makes inapplicable, path: "*"}
 
+- what: A strategic merge patch with repeated merge keys, or with directives in a new value
+  group: kept from 1.20
+  kubernetes: Can reorder other elements, or is rejected, although kubectl computed it
+  logship: Applied, and other elements keep their order
+  seen:
+    - {scenario: legacy-behavior, step: a strategic patch *, path: "*"}
+
 - what: A new policy expression or match condition whose type is known only at run time
   group: kept from 1.20
   kubernetes: Rejected
@@ -436,7 +443,7 @@
   logship: A no-op, with no conflict, ownership change or new generation
   reason: Kubernetes stores `null` or nothing, and so sees a change every time
 
-- what: Server-side apply of a malformed quantity or base64 value
+- what: Server-side apply of a malformed quantity or base64 value, and a strategic merge patch with a wrong order
   group: deliberate
   logship: Rejected with 400, before any conflict
   reason: Kubernetes returns 500, which makes clients retry

@@ -29,8 +29,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     buf_auto struct buf owned = BUF_INIT, computed = BUF_INIT;
     three_way_put_owned(target, patch, &owned);
     assert(mp_valid(owned.data, owned.len));
-    three_way_patch(kind_pod->versions[0].type, (struct patch_versions){target, patch, target},
-                    &computed);
-    assert(mp_read_buf(&computed).type == MP_MAP);
+    const struct type *type = kind_pod->versions[0].type;
+    struct patch_versions versions = {.applied = target, .wanted = patch, .live = target};
+    rc = three_way_patch(str_is(how, "m") ? NULL : type, versions, &computed, &err);
+    assert(rc ? computed.len == 0 : mp_read_buf(&computed).type == MP_MAP);
+    buf_clear(&out);
+    rc = patch_strategic_exactly(type, target, patch, &out, &err);
+    assert(rc ? out.len == 0 : mp_valid(out.data, out.len));
     return 0;
 }

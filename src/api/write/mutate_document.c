@@ -3,6 +3,7 @@
 #include "actors/admission/issuers/account_tokens.h"
 #include "api/encoding/scale.h"
 #include "api/encoding/versions.h"
+#include "api/server/legacy_setting.h"
 #include "api/server/reply.h"
 #include "api/write/claim_status.h"
 #include "api/write/mutate.h"
@@ -28,8 +29,10 @@ static bool mutate_patched(struct request *r, struct attempt *a, struct mp targe
         rc = patch_json(target, input, out, &a->err);
     else if (m->how == MUTATE_MERGE)
         rc = patch_merge(target, input, out, &a->err);
-    else
+    else if (legacy_setting_is_enabled(r->api))
         rc = patch_strategic(type, target, input, out, &a->err);
+    else
+        rc = patch_strategic_exactly(type, target, input, out, &a->err);
     if (rc == 0 && mutate_read(out).type == MP_MAP) return true;
     bool unprocessable = m->how == MUTATE_JSON && rc && rc != E_TOOBIG;
     reply_error(r,

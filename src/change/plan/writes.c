@@ -103,7 +103,13 @@ static int writing_three_way(struct writing *w, struct mp applied)
 {
     buf_auto struct buf patch = BUF_INIT;
     if (w->live.type == MP_END) return writing_send(w, "POST", NULL, w->manifest);
-    three_way_patch(w->schema, (struct patch_versions){applied, w->manifest, w->live}, &patch);
+    struct patch_versions versions = {applied, w->manifest, w->live, w->planner->request->release};
+    struct error err;
+    if (three_way_patch(w->schema, versions, &patch, &err)) {
+        buf_clear(&w->response);
+        record_write(&w->response, RECORD(FIELD_TEXT("message", err.text)));
+        return 400;
+    }
     return writing_send(w, "PATCH",
                         w->schema ? "application/strategic-merge-patch+json" : MERGE_PATCH,
                         mp_read_buf(&patch));

@@ -18,3 +18,8 @@ int patch_merge(struct mp target, struct mp patch, struct buf *out, struct error
  * $deleteFromPrimitiveList/FIELD. */
 int patch_strategic(const struct type *type, struct mp target, struct mp patch, struct buf *out,
                     struct error *err);
+/* Works like patch_strategic, but has these faults of kube-apiserver too, which a patch from kubectl can run into:
+ * $setElementOrder must name a merge key as often as the patch has it, directives stay in a value that is new, and
+ * elements that the patch does not name can move. */
+int patch_strategic_exactly(const struct type *type, struct mp target, struct mp patch,
+                            struct buf *out, struct error *err);

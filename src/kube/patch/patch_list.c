@@ -61,15 +61,13 @@ static void merge_add_item(struct merge *m, struct str key, struct mp value)
     lookup_add(&m->known, key, value);
 }
 
-/* Checks that an element of the patch has the merge key, if the list has one. The caller skips this check for the
- * elements that make up a new list, because nothing is merged with them. */
-static int merge_check_key(const struct merge *m, struct mp element)
+int strategic_check_key(const struct field *list, struct mp element, struct error *err)
 {
-    if (!m->merge_key || merge_key_of(m, element).p) return 0;
+    if (!list->merge_key || mp_get(element, list->merge_key).type != MP_END) return 0;
     buf_auto struct buf text = BUF_INIT;
     json_write(element, &text);
-    return error_set(m->err, E_INVALID, "map: %.200s does not contain declared merge key: %s",
-                     text.data, m->merge_key);
+    return error_set(err, E_INVALID, "map: %.200s does not contain declared merge key: %s",
+                     text.data, list->merge_key);
 }
 
 static int merge_check_type(const struct merge *m, struct mp element)
@@ -101,15 +99,17 @@ static int merge_read_patch(struct merge *m, struct lookup *deleted)
             continue;
         }
         rc = merge_check_type(m, it.value);
-        if (!rc && directive == DIRECTIVE_DELETE) rc = merge_check_key(m, it.value);
+        if (!rc && directive == DIRECTIVE_DELETE)
+            rc = strategic_check_key(m->list->field, it.value, m->err);
         if (rc) return rc;
         if (directive == DIRECTIVE_DELETE)
             lookup_add(deleted, merge_key_of(m, it.value), it.value);
         else
             m->patches[m->patch_count++] = it.value;
     }
+    /* The elements of a new list need no key, because nothing is merged with them. */
     for (uint32_t i = 0; i < m->patch_count && !m->is_new; i++) {
-        int rc = merge_check_key(m, m->patches[i]);
+        int rc = strategic_check_key(m->list->field, m->patches[i], m->err);
         if (rc) return rc;
     }
     mp_each(it, m->list->deleted) lookup_add(deleted, it.value.raw, it.value);
@@ -160,8 +160,19 @@ static int merge_check_order(const struct merge *m)
             return error_set(m->err, E_INVALID,
                              "the order in patch list %s doesn't match $setElementOrder list",
                              m->list->field->name);
+        if (m->list->mode != STRATEGIC_LENIENT) at++;
     }
     return 0;
+}
+
+/* Kubernetes finds an element's old position by its key, so equal keys move together. With $setElementOrder, it looks
+ * in an array in which new elements have taken the room of deleted ones, so those count as old too. */
+static void merge_place_as_kubernetes(struct merge *m)
+{
+    uint32_t room = m->list->order.type == MP_ARRAY ? m->list->target.count : 0;
+    for (uint32_t i = 0; i < m->count; i++)
+        if (m->items[i].place != LOOKUP_NONE || i < room)
+            m->items[i].place = lookup_find(&m->known, m->items[i].key);
 }
 
 static int merge_read_order(struct merge *m)
@@ -174,6 +185,8 @@ static int merge_read_order(struct merge *m)
         for (uint32_t i = 0; i < m->patch_count && !m->is_new; i++)
             lookup_add(&m->order, merge_key_of(m, m->patches[i]), m->patches[i]);
     }
+    if (m->list->mode == STRATEGIC_EXACT && m->merge_key && !m->is_new)
+        merge_place_as_kubernetes(m);
     for (uint32_t i = 0; i < m->count; i++)
         m->items[i].rank = lookup_find(&m->order, m->items[i].key);
     return 0;
@@ -181,7 +194,7 @@ static int merge_read_order(struct merge *m)
 
 static int merge_put_item(struct merge *m, const struct item *item, struct buf *out)
 {
-    struct shape shape = {.fields = m->list->field->type};
+    struct shape shape = {.fields = m->list->field->type, .mode = m->list->mode};
     if (!m->merge_key || item->first == LOOKUP_NONE) {
         mp_put(out, item->value.type == MP_END ? m->patches[item->first] : item->value);
         return 0;
@@ -204,6 +217,7 @@ static int merge_compare_rank(const void *a, const void *b)
 {
     const struct item *x = *(const struct item *const *)a, *y = *(const struct item *const *)b;
     if (x->rank != y->rank) return x->rank < y->rank ? -1 : 1;
+    if (x->place != y->place) return x->place < y->place ? -1 : 1;
     return x < y ? -1 : x > y;
 }
 
@@ -211,25 +225,23 @@ static int merge_compare_rank(const void *a, const void *b)
  * element that it preceded in the old list. */
 static int merge_put(struct merge *m, struct buf *out)
 {
-    const struct item **ranked = mem_alloc(((size_t)m->count + 1) * sizeof(struct item *));
-    uint32_t ranked_count = 0, other = 0;
+    const struct item **sorted = mem_alloc(((size_t)m->count + 1) * sizeof(struct item *));
+    uint32_t ranked_count = 0;
     int rc = 0;
-    for (uint32_t i = 0; i < m->count; i++)
-        if (m->items[i].rank != LOOKUP_NONE) ranked[ranked_count++] = &m->items[i];
-    qsort(ranked, ranked_count, sizeof(struct item *), merge_compare_rank);
-    mp_put_array(out, m->count);
-    for (uint32_t r = 0; r <= ranked_count && !rc; r++) {
-        for (; other < m->count && !rc; other++) {
-            const struct item *item = &m->items[other];
-            if (item->rank != LOOKUP_NONE) continue;
-            bool before = r == ranked_count ||
-                          (ranked[r]->place != LOOKUP_NONE && item->place < ranked[r]->place);
-            if (!before) break;
-            rc = merge_put_item(m, item, out);
-        }
-        if (!rc && r < ranked_count) rc = merge_put_item(m, ranked[r], out);
+    for (uint32_t i = 0; i < m->count; i++) {
+        sorted[i] = &m->items[i];
+        ranked_count += m->items[i].rank != LOOKUP_NONE;
     }
-    mem_free(ranked);
+    qsort(sorted, m->count, sizeof(struct item *), merge_compare_rank);
+    mp_put_array(out, m->count);
+    for (uint32_t ranked = 0, other = ranked_count;
+         !rc && (ranked < ranked_count || other < m->count);) {
+        bool takes_other =
+            ranked == ranked_count || (other < m->count && sorted[ranked]->place != LOOKUP_NONE &&
+                                       sorted[other]->place < sorted[ranked]->place);
+        rc = merge_put_item(m, sorted[takes_other ? other++ : ranked++], out);
+    }
+    mem_free(sorted);
     return rc;
 }
 

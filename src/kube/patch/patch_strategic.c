@@ -1,9 +1,6 @@
 /* Applies a strategic merge patch to a map. A value that is new is merged into an empty target, which strips its
- * directives and nulls. */
+ * nulls and, depending on the mode, its directives. */
 #include "kube/patch/patch_strategic.h"
-
-#define ORDER_PREFIX  "$setElementOrder/"
-#define DELETE_PREFIX "$deleteFromPrimitiveList/"
 
 int strategic_directive(struct mp map, enum directive *out, struct error *err)
 {
@@ -34,13 +31,15 @@ struct map_patch {
     /* The keys from $retainKeys. If any_retained is set, all other keys are removed. */
     struct lookup retained;
     bool any_retained, any_directive;
+    /* The directives other than $patch are copied like fields. */
+    bool copies_directives;
     struct error *err;
 };
 
 static int strategic_read_retained(struct map_patch *m)
 {
     struct mp list = lookup_get(&m->changes, "$retainKeys");
-    if (list.type == MP_END) return 0;
+    if (list.type == MP_END || m->copies_directives) return 0;
     m->any_retained = true;
     mp_each(it, list) lookup_add(&m->retained, mp_str(it.value), it.value);
     for (uint32_t i = 0; i < m->changes.count; i++) {
@@ -62,10 +61,12 @@ static const struct field *strategic_field(struct shape shape, struct str key)
 
 static struct shape strategic_shape_below(struct shape shape, const struct field *field)
 {
-    if (shape.values) return (struct shape){.fields = shape.values};
-    if (!field) return (struct shape){0};
-    if (field->shape == SHAPE_MAP) return (struct shape){.values = field->type};
-    return (struct shape){.fields = field->type};
+    struct shape below = {.fields = shape.values, .mode = shape.mode};
+    if (field && field->shape == SHAPE_MAP)
+        below.values = field->type;
+    else if (field)
+        below.fields = field->type;
+    return below;
 }
 
 static struct mp strategic_directive_for(const struct map_patch *m, const char *prefix,
@@ -102,6 +103,7 @@ static int strategic_put(const struct map_patch *m, struct str key, struct mp ta
 {
     struct list_patch given = {
         .field = strategic_field(m->shape, key),
+        .mode = m->shape.mode,
         .target = target,
         .patch = patch,
         .order = strategic_directive_for(m, ORDER_PREFIX, key),
@@ -115,20 +117,23 @@ static int strategic_put_all(const struct map_patch *m, struct buf *out)
 {
     size_t mark = mp_begin(out);
     uint32_t pairs = 0;
+    bool drops_nulls = m->shape.mode != STRATEGIC_JOIN;
     int rc = 0;
     for (uint32_t i = 0; i < m->before.count && !rc; i++) {
         const struct lookup_member *old = &m->before.items[i];
         if (m->any_retained && lookup_find(&m->retained, old->key) == LOOKUP_NONE) continue;
         uint32_t at = lookup_find(&m->changes, old->key);
         struct mp change = at == LOOKUP_NONE ? (struct mp){0} : m->changes.items[at].value;
-        if (change.type == MP_NIL) continue;
+        if (change.type == MP_NIL && drops_nulls) continue;
         rc = strategic_put(m, old->key, old->value, change, out);
         pairs++;
     }
     for (uint32_t i = 0; i < m->changes.count && !rc; i++) {
         const struct lookup_member *new = &m->changes.items[i];
         /* Only keys that are new are added here. A null or a delete directive for such a key has nothing to remove. */
-        if (new->value.type == MP_NIL || strategic_is_directive(new->key) ||
+        if ((new->value.type == MP_NIL &&drops_nulls) ||
+            (m->copies_directives ? str_is(new->key, "$patch")
+                                  : strategic_is_directive(new->key)) ||
             lookup_find(&m->before, new->key) != LOOKUP_NONE ||
             mp_is(mp_get(new->value, "$patch"), "delete"))
             continue;
@@ -142,6 +147,10 @@ static int strategic_put_all(const struct map_patch *m, struct buf *out)
 int strategic_map(struct shape shape, struct mp target, struct mp patch, struct buf *out,
                   struct error *err)
 {
+    if (shape.mode == STRATEGIC_JOIN && target.type != MP_MAP) {
+        mp_put(out, patch);
+        return 0;
+    }
     enum directive directive;
     int rc = strategic_directive(patch, &directive, err);
     if (rc) return rc;
@@ -149,9 +158,13 @@ int strategic_map(struct shape shape, struct mp target, struct mp patch, struct 
         mp_put_map(out, 0);
         return 0;
     }
-    if (directive == DIRECTIVE_REPLACE) target = (struct mp){0};
     struct map_patch m = {
-        .shape = shape, .changes = lookup_map(patch), .before = lookup_map(target), .err = err};
+        .shape = shape,
+        .changes = lookup_map(patch),
+        .before = lookup_map(directive == DIRECTIVE_REPLACE ? (struct mp){0} : target),
+        .copies_directives = shape.mode == STRATEGIC_JOIN ||
+                             (shape.mode == STRATEGIC_EXACT && target.type != MP_MAP),
+        .err = err};
     for (uint32_t i = 0; i < m.changes.count && !m.any_directive; i++)
         m.any_directive = m.changes.items[i].key.n && m.changes.items[i].key.p[0] == '$';
     rc = strategic_read_retained(&m);
@@ -162,13 +175,26 @@ int strategic_map(struct shape shape, struct mp target, struct mp patch, struct 
     return rc;
 }
 
-int patch_strategic(const struct type *type, struct mp target, struct mp patch, struct buf *out,
-                    struct error *err)
+int strategic_root(struct shape shape, struct mp target, struct mp patch, struct buf *out,
+                   struct error *err)
 {
     if (patch.type != MP_MAP)
         return error_set(err, E_INVALID, "a strategic merge patch must be a JSON object");
     size_t before = out->len;
-    int rc = strategic_map((struct shape){.fields = type}, target, patch, out, err);
+    int rc = strategic_map(shape, target, patch, out, err);
     if (rc) out->len = before;
     return rc;
+}
+
+int patch_strategic(const struct type *type, struct mp target, struct mp patch, struct buf *out,
+                    struct error *err)
+{
+    return strategic_root((struct shape){.fields = type}, target, patch, out, err);
+}
+
+int patch_strategic_exactly(const struct type *type, struct mp target, struct mp patch,
+                            struct buf *out, struct error *err)
+{
+    return strategic_root((struct shape){.fields = type, .mode = STRATEGIC_EXACT}, target, patch,
+                          out, err);
 }

@@ -1,6 +1,6 @@
 # Written by `tests/differential/run record legacy-behavior`. Do not edit.
 kubernetes: v1.34.3
-scenarioDigest: 4df1d98300e19fc1
+scenarioDigest: f303e1e4e5562fc1
 steps:
 
   create ServiceAccount robot:
@@ -340,3 +340,34 @@ steps:
     warnings:
     - '299 - "metadata.annotations[volume.beta.kubernetes.io/storage-class]: deprecated since v1.8; use \"storageClassName\" attribute instead"'
     - '299 - "spec.resources.requests[storage]: fractional byte value \"200m\" is invalid, must be an integer"'
+
+  advice for a repeated variable:
+    body:
+      kind: PodTemplate
+    code: 201
+    warnings:
+    - '299 - "template.spec.containers[0].env[2]: hides previous definition of \"A\", which may be dropped when using apply"'
+
+  a strategic patch that moves other elements:
+    body:
+      template:
+        spec:
+          containers:
+          - env:
+            - name: A
+              value: '1'
+            - name: A
+              value: '2'
+            - name: B
+            - name: D
+    code: 200
+    warnings:
+    - '299 - "template.spec.containers[0].env[1]: hides previous definition of \"A\", which may be dropped when using apply"'
+
+  a strategic patch that leaves a directive behind:
+    body:
+      kind: PodTemplate
+    code: 200
+    warnings:
+    - '299 - "template.spec.containers[0].env[2]: hides previous definition of \"A\", which may be dropped when using apply"'
+    - 299 - "unknown field \"template.spec.volumes[0].$retainKeys\""

@@ -195,3 +195,26 @@ steps:
       spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 200m}}}
     dryRun: true
     compare: body.kind
+  - name: advice for a repeated variable
+    create:
+      apiVersion: v1
+      kind: PodTemplate
+      metadata: {name: repeated}
+      template:
+        spec:
+          containers: [{name: c, image: i, env: [{name: A, value: "1"}, {name: B}, {name: A, value: "2"}, {name: C}]}]
+    compare: body.kind
+  - name: a strategic patch that moves other elements
+    patch: v1 PodTemplate repeated
+    strategic:
+      template:
+        spec:
+          containers: [{name: c, $setElementOrder/env: [{name: D}], env: [{name: D}, {name: C, $patch: delete}]}]
+    dryRun: true
+    compare: body.template.spec.containers[0].env
+  - name: a strategic patch that leaves a directive behind
+    patch: v1 PodTemplate repeated
+    strategic: {template: {spec: {volumes: [{name: v, emptyDir: {}, $retainKeys: [emptyDir, name]}]}}}
+    dryRun: true
+    compare: body.kind
+    unordered: warnings
