@@ -23,6 +23,9 @@ class Workload:
     pods: list[Json]
     uids: set[str]  # These are its own and those of its ReplicaSets or Jobs.
 
+    def updates_on_delete(self) -> bool:
+        return bool(self.item["spec"].get("updateStrategy", {}).get("type") == "OnDelete")
+
     def is_complete(self) -> bool:
         kind, status = self.item["kind"], self.item.get("status", {})
         if kind not in ROLLING:
@@ -32,7 +35,8 @@ class Workload:
         updated = status.get("updatedReplicas", status.get("updatedNumberScheduled", 0))
         ready = status.get("readyReplicas", status.get("numberReady", 0))
         return bool(status.get("observedGeneration") == self.item["metadata"]["generation"]
-                    and wanted == updated == ready == len(self.pods) and all(map(is_ready, self.pods)))
+                    and (wanted == updated or self.updates_on_delete())
+                    and wanted == ready == len(self.pods) and all(map(is_ready, self.pods)))
 
 
 def is_ready(pod: Json) -> bool:
@@ -62,6 +66,8 @@ def accepts(address: str, port: int) -> bool:
 
 
 class Judge:
+    patience = QUIET_SECONDS  # A workload may fail for so many seconds.
+
     def __init__(self, bed: Testbed, namespaces: list[str], objects: Objects) -> None:
         """The objects only tell which kinds are worth listing."""
         self.bed, self.namespaces = bed, namespaces
@@ -108,7 +114,7 @@ class Judge:
             state = {(pod["metadata"]["uid"], is_ready(pod)) for each in self.workloads.values() for pod in each.pods}
             if state != previous or not all(problems.values()):
                 previous, changed = state, time.monotonic()
-            if not problems or time.monotonic() - changed > QUIET_SECONDS:
+            if not problems or time.monotonic() - changed > self.patience:
                 return problems
             if time.monotonic() - started > TIMEOUT_SECONDS:
                 raise Error(f"these workloads did not settle: {problems}")
@@ -119,7 +125,7 @@ class Judge:
             metadata, spec = service["metadata"], service["spec"]
             slices = self.bed.items("EndpointSlice", metadata["namespace"],
                                     query=f"?labelSelector=kubernetes.io/service-name%3D{metadata['name']}")
-            for port in spec["ports"]:
+            for port in [each for each in spec.get("ports", []) if each["protocol"] == "TCP"]:
                 targets = [(endpoint["addresses"][0], target["port"]) for each in slices
                            for target in each["ports"] or [] if target["name"] == port.get("name", "")
                            for endpoint in each["endpoints"] or [] if endpoint["conditions"]["ready"]]
@@ -187,6 +193,8 @@ class Judge:
         for ref, workload in self.workloads.items():
             if workload.item["kind"] in ROLLING and workload.is_complete():
                 self.bed.call("PATCH", path_of(*ref.split("/")), patch)
+                for pod in workload.pods if workload.updates_on_delete() else []:
+                    self.bed.call("DELETE", path_of(*ref_of(pod).split("/")))
         self.run_cron_jobs()
 
     def pods_on(self, nodes: list[str]) -> list[str]:

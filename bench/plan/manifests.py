@@ -12,10 +12,12 @@ VERSIONS = {kind: version for version, kinds in {
     "policy/v1": "PodDisruptionBudget", "networking.k8s.io/v1": "Ingress NetworkPolicy",
     f"{RBAC}/v1": "Role RoleBinding ClusterRole ClusterRoleBinding", "scheduling.k8s.io/v1": "PriorityClass",
     "storage.k8s.io/v1": "StorageClass", "apiextensions.k8s.io/v1": "CustomResourceDefinition",
-    "admissionregistration.k8s.io/v1": "ValidatingWebhookConfiguration", "discovery.k8s.io/v1": "EndpointSlice",
+    "admissionregistration.k8s.io/v1": "MutatingWebhookConfiguration ValidatingWebhookConfiguration",
+    "apiregistration.k8s.io/v1": "APIService", "discovery.k8s.io/v1": "EndpointSlice",
     f"{GATEWAY}/v1": "Gateway HTTPRoute", f"{GATEWAY}/v1beta1": "ReferenceGrant"}.items() for kind in kinds.split()}
 CLUSTER_KINDS = {"Namespace", "Node", "PersistentVolume", "ClusterRole", "ClusterRoleBinding", "PriorityClass",
-                 "StorageClass", "CustomResourceDefinition", "ValidatingWebhookConfiguration"}
+                 "StorageClass", "CustomResourceDefinition", "MutatingWebhookConfiguration",
+                 "ValidatingWebhookConfiguration", "APIService"}
 NEXT = {"image": f"{REGISTRY}/app:2"}
 RECREATE = {"strategy": {"type": "Recreate"}}
 NO_SURGE = {"strategy": {"rollingUpdate": {"maxSurge": 0, "maxUnavailable": 1}}}

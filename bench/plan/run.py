@@ -5,9 +5,7 @@ import concurrent.futures
 import fnmatch
 import json
 import pathlib
-import subprocess
 import sys
-import tempfile
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -17,12 +15,8 @@ from case import Case, Lane, Release  # noqa: E402
 from cases import CASES  # noqa: E402
 from data import Error  # noqa: E402
 from score import Result, summary  # noqa: E402
-from testbed import ZONES, Testbed  # noqa: E402
+from testbed import Testbed, absolute, run_again_in_cluster  # noqa: E402
 from trial import Trial, define_resources  # noqa: E402
-
-
-def absolute(text: str) -> pathlib.Path:
-    return pathlib.Path(text).resolve()
 
 
 def parse() -> tuple[argparse.Namespace, list[Case]]:
@@ -77,13 +71,7 @@ def run_cases(args: argparse.Namespace, cases: list[Case]) -> list[Result]:
 def main() -> int:
     args, cases = parse()
     if not args.cluster:
-        # The test bed runs this program again, in the cluster's network.
-        with tempfile.TemporaryDirectory(prefix="logship-plan-") as folder:
-            return subprocess.run([
-                sys.executable, "-B", ROOT / "tests/testbed/real_kubernetes.py", "--bin", args.bin, "--dir", folder,
-                "--kubelet", str(len(ZONES)), "--flag", "kube-controller-manager:pvclaimbinder-sync-period=2s",
-                "--flag", "kube-apiserver:audit-log-path=",
-                "--", sys.executable, "-B", *sys.argv, "--cluster", folder]).returncode
+        return run_again_in_cluster(args.bin)
     results = run_cases(args, cases)
     print(f"\n{summary(results)}")
     return int(any(result.invalid() for result in results))

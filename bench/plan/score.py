@@ -82,6 +82,15 @@ def counts(results: list[Result], answer: Callable[[Result], Answer]) -> list[in
             sum(each.error for each in harmful + harmless)]
 
 
+def report(rows: list[list[str]], seconds: list[float], remarks: list[str]) -> str:
+    """Returns a table, followed by the times of the plans and the remarks."""
+    widths = [max(map(len, column)) for column in zip(*rows)]
+    lines = ["  ".join(cell.ljust(width) for cell, width in zip(row, widths)).rstrip() for row in rows]
+    if seconds:
+        lines.append(f"The median plan took {statistics.median(seconds):.2f} s, and the slowest {max(seconds):.2f} s.")
+    return "\n".join(lines + remarks)
+
+
 def summary(results: list[Result]) -> str:
     valid = [each for each in results if not each.invalid()]
     seconds = [each.plan["seconds"] for each in valid if each.plan]
@@ -89,8 +98,4 @@ def summary(results: list[Result]) -> str:
     groups = {group: [each for each in valid if each.group == group] for group in GROUPS} | {"all": valid}
     rows = [list(COLUMNS), *([group, tool, *map(str, counts(members, answer))]
                              for group, members in groups.items() for tool, answer in tools.items())]
-    widths = [max(map(len, column)) for column in zip(*rows)]
-    lines = ["  ".join(cell.ljust(width) for cell, width in zip(row, widths)).rstrip() for row in rows]
-    if seconds:
-        lines.append(f"The median plan took {statistics.median(seconds):.2f} s, and the slowest {max(seconds):.2f} s.")
-    return "\n".join(lines + [f"{each.case.name}: {each.describe()}" for each in results if each.invalid()])
+    return report(rows, seconds, [f"{each.case.name}: {each.describe()}" for each in results if each.invalid()])

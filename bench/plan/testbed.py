@@ -4,6 +4,8 @@ import os
 import pathlib
 import re
 import subprocess
+import sys
+import tempfile
 import threading
 import time
 from collections.abc import Callable, Sequence
@@ -24,6 +26,16 @@ for port in ${PORT:-8080}; do httpd -p $port || exit 1; done
 sleep 1000000 & wait"""
 PROGRAMS = {"app:1": SERVER, "app:2": SERVER, "task:1": "true", "writer:1": f"mkdir /cache || exit 1\n{SERVER}",
             "exporter:1": f"PORT='8080 8081 9091 9093 9100 9115'\n{SERVER}"}
+CORES = 8
+# The kubelet counts the processors in these files. The mounts are visible only on its node.
+ENLARGE = f"""for core in $(seq 0 {CORES - 1}); do
+  topology=/run/numa/node0/cpu$core/topology
+  mkdir -p $topology; echo $core >$topology/core_id; echo 0 >$topology/physical_package_id
+done
+echo 0-{CORES - 1} >/run/online
+mount --bind /run/numa /sys/devices/system/node
+mount --bind /run/online /sys/devices/system/cpu/online
+systemctl restart kubelet"""
 
 
 @dataclasses.dataclass
@@ -33,6 +45,21 @@ class Output:
     stdout: str
     stderr: str
     seconds: float
+
+
+def absolute(text: str) -> pathlib.Path:
+    return pathlib.Path(text).resolve()
+
+
+def run_again_in_cluster(binaries: pathlib.Path) -> int:
+    """Starts a cluster, and runs this program again in its network, with the additional option --cluster DIR."""
+    launcher = absolute(__file__).parents[2] / "tests/testbed/real_kubernetes.py"
+    with tempfile.TemporaryDirectory(prefix="logship-plan-") as folder:
+        return subprocess.run([
+            sys.executable, "-B", launcher, "--bin", binaries, "--dir", folder,
+            "--kubelet", str(len(ZONES)), "--flag", "kube-controller-manager:pvclaimbinder-sync-period=2s",
+            "--flag", "kube-apiserver:audit-log-path=",
+            "--", sys.executable, "-B", *sys.argv, "--cluster", folder]).returncode
 
 
 def path_of(kind: str, namespace: str = "", name: str = "", version: str = "") -> str:
@@ -66,6 +93,13 @@ class Testbed:
         for node, zone in ZONES.items():
             self.call("PATCH", path_of("Node", name=node), {"metadata": {"labels": {ZONE: zone}}})
         self.create(make("StorageClass", "disk", provisioner="kubernetes.io/no-provisioner"))
+
+    def enlarge_nodes(self) -> None:
+        """Makes each node report CORES processors, whatever this machine has."""
+        for line in (self.folder / "pids").read_text().splitlines():
+            subprocess.run(["nsenter", "--target", line.split()[1], "--all", "sh", "-ec", ENLARGE], check=True)
+        wait(lambda: all(node["status"]["allocatable"]["cpu"] == str(CORES) and not node["spec"].get("taints")
+                         for node in self.items("Node", "")), "the larger nodes")
 
     def call(self, method: str, path: str, body: Json | None = None, accept: Sequence[int] = (), user: str = "") -> Any:
         """Raises an error unless the request succeeds or its status code is in `accept`."""
