@@ -1,12 +1,14 @@
 #include "proto/codec/yaml.h"
 
 #include "base/mem.h"
+#include "proto/codec/base64.h"
 #include "proto/codec/json.h"
 #include "proto/codec/mp.h"
 #include "proto/codec/text_fault.h"
 #include "proto/codec/yaml_pairs.h"
 #include "proto/codec/yaml_scalar.h"
 
+#include <float.h>
 #include <yaml.h>
 
 enum { ANCHORS_MAX = 1000, REPEATED_BYTES_MAX = 4096 };
@@ -74,6 +76,17 @@ static struct str reader_text(const struct yaml_reader *r)
     return (struct str){(const char *)r->event.data.scalar.value, r->event.data.scalar.length};
 }
 
+static int reader_binary(struct yaml_reader *r, struct buf *out)
+{
+    buf_auto struct buf digits = BUF_INIT, bytes = BUF_INIT;
+    struct str rest = reader_text(r), line;
+    while (str_split(&rest, '\n', &line)) buf_append(&digits, line.p, line.n);
+    if (!base64_decode_lenient(buf_str(&digits), &bytes) || !str_is_utf8(buf_str(&bytes)))
+        return reader_fail(r, "a value with the tag !!binary must be UTF-8 text in Base64");
+    mp_put_str(out, buf_str(&bytes));
+    return reader_count_bytes(r, bytes.len + 1);
+}
+
 static int reader_scalar(struct yaml_reader *r, struct buf *out)
 {
     const char *tag = (const char *)r->event.data.scalar.tag;
@@ -82,11 +95,14 @@ static int reader_scalar(struct yaml_reader *r, struct buf *out)
     bool known = !tag || text || strcmp(tag, YAML_INT_TAG) == 0 ||
                  strcmp(tag, YAML_BOOL_TAG) == 0 || strcmp(tag, YAML_FLOAT_TAG) == 0 ||
                  strcmp(tag, YAML_NULL_TAG) == 0;
-    if (!known) return reader_fail(r, "this tag cannot be represented in JSON");
+    bool is_like_kubectl = r->source->is_like_kubectl;
+    if (!known && !is_like_kubectl) return reader_fail(r, "this tag cannot be represented in JSON");
+    if (!known && strcmp(tag, "tag:yaml.org,2002:binary") == 0) return reader_binary(r, out);
     size_t before = out->len;
-    if (text || (!plain && !tag) || (r->source->keeps_spelling && !yaml_is_null(reader_text(r))))
+    if (text || !known || (!plain && !tag) ||
+        (r->source->keeps_spelling && !yaml_is_null(reader_text(r))))
         mp_put_str(out, reader_text(r));
-    else if (!yaml_put_plain(reader_text(r), out))
+    else if (!(is_like_kubectl ? yaml_put_plain_like_kubectl : yaml_put_plain)(reader_text(r), out))
         return reader_fail(r, "this number cannot be represented in JSON");
     return reader_count_bytes(r, out->len - before);
 }
@@ -108,7 +124,7 @@ static int reader_list(struct yaml_reader *r, int depth, struct buf *out, int *h
 static int reader_repeated(struct yaml_reader *r, struct str key)
 {
     struct buf *notes = r->source->repeated;
-    if (!notes) return reader_fail(r, "duplicate key");
+    if (!notes) return r->source->is_like_kubectl ? 0 : reader_fail(r, "duplicate key");
     if (notes->len > REPEATED_BYTES_MAX) return 0;
     mp_put_array(notes, 2);
     mp_put_int(notes, (int64_t)(r->event.start_mark.line + 1 + r->source->skipped));
@@ -116,17 +132,51 @@ static int reader_repeated(struct yaml_reader *r, struct str key)
     return 0;
 }
 
+/* kubectl spells a fractional key with the fewest digits that single precision needs. */
+static void put_fractional_key(float key, struct buf *out)
+{
+    for (int digits = FLT_DIG; digits <= FLT_DECIMAL_DIG; digits++) {
+        buf_clear(out);
+        buf_printf(out, "%.*g", digits, (double)key);
+        if (strtof(out->data, NULL) == key) return;
+    }
+}
+
+/* Reads a key as a value and spells that value. A key that kubectl refuses, such as `null`, keeps its text. */
+static int reader_typed_key(struct yaml_reader *r, struct buf *storage, struct str *key)
+{
+    buf_auto struct buf value = BUF_INIT;
+    int height = 0, rc = reader_value(r, 0, &value, &height);
+    if (rc) return rc;
+    struct mp v = mp_read_buf(&value);
+    if (v.type == MP_MAP || v.type == MP_ARRAY) return reader_fail(r, "a key must be a scalar");
+    if (v.type == MP_NIL) return 0;
+    buf_puts(storage, "");
+    if (v.type == MP_STR)
+        buf_append(storage, v.s.p, v.s.n);
+    else if (v.type == MP_DOUBLE)
+        put_fractional_key((float)v.d, storage);
+    else
+        json_write(v, storage);
+    *key = buf_str(storage);
+    return 0;
+}
+
 static int reader_pair(struct yaml_reader *r, struct pairs *p, int depth, int *height)
 {
-    if (r->event.type != YAML_SCALAR_EVENT) return reader_fail(r, "a key must be a scalar");
-    struct str key = reader_text(r);
-    bool plain = r->event.data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
+    buf_auto struct buf typed = BUF_INIT;
+    bool is_like_kubectl = r->source->is_like_kubectl, scalar = r->event.type == YAML_SCALAR_EVENT;
+    if (!scalar && !(is_like_kubectl && r->event.type == YAML_ALIAS_EVENT))
+        return reader_fail(r, "a key must be a scalar");
+    struct str key = scalar ? reader_text(r) : STR("null");
+    bool plain = scalar && r->event.data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
     bool merge = plain && str_is(key, "<<");
     /* A field that is indented with special spaces would silently end up in the wrong object. */
     if (plain && text_special_space(key))
         return reader_fail_at(r, r->event.start_mark, "use plain spaces before this key");
+    int rc = is_like_kubectl ? reader_typed_key(r, &typed, &key) : 0;
     struct pair *pair = merge ? NULL : pairs_find(p, key);
-    int rc = pair && !pair->merged ? reader_repeated(r, key) : 0;
+    if (!rc && pair && !pair->merged) rc = reader_repeated(r, key);
     if (rc) return rc;
     if (!merge && !pair) pair = pairs_add(p, key);
     uint32_t number = pair ? (uint32_t)(pair - p->items) : 0;
@@ -137,7 +187,7 @@ static int reader_pair(struct yaml_reader *r, struct pairs *p, int depth, int *h
         buf_auto struct buf from = BUF_INIT;
         rc = reader_value(r, depth + 1, &from, height);
         if (!rc) rc = reader_count_bytes(r, from.len);
-        if (!rc && !pairs_merge(p, mp_read_buf(&from)))
+        if (!rc && !pairs_merge(p, mp_read_buf(&from), is_like_kubectl))
             rc = reader_fail(r, "<< must name a map or a list of maps");
         return rc;
     }

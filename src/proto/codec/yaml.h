@@ -30,6 +30,9 @@ struct yaml_source {
     size_t size_max;
     /* Plain scalars other than null stay strings, so that 1.20 and `off` keep their spelling. */
     bool keeps_spelling;
+    /* Reads as kubectl and Helm do where they depart from YAML. The last value of a key wins, even if it comes from a
+     * merge key. Keys are typed and then spelled again, so `on` becomes "true". Unknown tags mean strings. */
+    bool is_like_kubectl;
 };
 MUST_CHECK int yaml_parse_source(const struct yaml_source *source, struct buf *out,
                                  struct error *err);

@@ -18,11 +18,13 @@ struct pair *pairs_add(struct pairs *p, struct str key)
     return pair;
 }
 
-static void pairs_merge_map(struct pairs *p, struct mp from)
+/* A pair is replaced if its value begins before the offset `kept`. */
+static void pairs_merge_map(struct pairs *p, struct mp from, size_t kept)
 {
     mp_each(it, from) {
-        if (pairs_find(p, it.key)) continue;
-        struct pair *pair = pairs_add(p, it.key);
+        struct pair *pair = pairs_find(p, it.key);
+        if (pair && pair->at >= kept) continue;
+        if (!pair) pair = pairs_add(p, it.key);
         pair->merged = true;
         pair->at = p->values.len;
         pair->len = it.value.raw.n;
@@ -30,13 +32,14 @@ static void pairs_merge_map(struct pairs *p, struct mp from)
     }
 }
 
-bool pairs_merge(struct pairs *p, struct mp from)
+bool pairs_merge(struct pairs *p, struct mp from, bool overrides)
 {
-    if (from.type == MP_MAP) pairs_merge_map(p, from);
+    size_t kept = overrides ? p->values.len : 0;
+    if (from.type == MP_MAP) pairs_merge_map(p, from, kept);
     if (from.type == MP_MAP) return true;
     mp_each(it, from) {
         if (it.value.type != MP_MAP) return false;
-        pairs_merge_map(p, it.value);
+        pairs_merge_map(p, it.value, kept);
     }
     return from.type == MP_ARRAY;
 }

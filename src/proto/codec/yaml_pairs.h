@@ -24,8 +24,9 @@ struct pairs {
 struct pair *pairs_find(const struct pairs *p, struct str key);
 /* Adds a pair with a copy of this key. The returned pointer is valid until the next pair is added. */
 struct pair *pairs_add(struct pairs *p, struct str key);
-/* Adds the pairs that a merge key (<<) refers to, except for keys that `p` already has. `from` is a map or a list of
- * maps, in which the first map that has a key wins. Returns false if `from` is anything else. */
-bool pairs_merge(struct pairs *p, struct mp from);
+/* Adds the pairs that a merge key (<<) refers to. Keys that `p` already has keep their values unless `overrides` is
+ * set. `from` is a map or a list of maps, in which the first map that has a key wins. Returns false if `from` is
+ * anything else. */
+bool pairs_merge(struct pairs *p, struct mp from, bool overrides);
 void pairs_write(const struct pairs *p, struct buf *out);
 void pairs_free(struct pairs *p);

@@ -15,10 +15,11 @@ static bool place_node_is(const yaml_node_t *node, struct str text)
 static yaml_node_t *place_step(yaml_document_t *doc, const yaml_node_t *node, struct str step,
                                size_t *line)
 {
+    /* Of duplicate keys, the last one counts. */
     if (node->type == YAML_MAPPING_NODE)
-        for (const yaml_node_pair_t *p = node->data.mapping.pairs.start;
-             p < node->data.mapping.pairs.top; p++) {
-            const yaml_node_t *key = yaml_document_get_node(doc, p->key);
+        for (const yaml_node_pair_t *p = node->data.mapping.pairs.top;
+             p > node->data.mapping.pairs.start;) {
+            const yaml_node_t *key = yaml_document_get_node(doc, (--p)->key);
             if (!place_node_is(key, step)) continue;
             *line = key->start_mark.line;
             return yaml_document_get_node(doc, p->value);
@@ -40,11 +41,22 @@ static yaml_node_t *place_step(yaml_document_t *doc, const yaml_node_t *node, st
     return NULL;
 }
 
+/* Counts `left` down for each manifest in the node, and returns the one at which it reaches 0. */
+static const yaml_node_t *place_item(yaml_document_t *doc, const yaml_node_t *node, unsigned *left)
+{
+    size_t unused;
+    const yaml_node_t *items = place_step(doc, node, STR("items"), &unused), *found = NULL;
+    if (!items || items->type != YAML_SEQUENCE_NODE) return --*left ? NULL : node;
+    for (const yaml_node_item_t *i = items->data.sequence.items.start;
+         !found && i < items->data.sequence.items.top; i++)
+        found = place_item(doc, yaml_document_get_node(doc, *i), left);
+    return found;
+}
+
 size_t yaml_place_line(const struct yaml_place *place, struct str path)
 {
-    mem_auto char *steps = place->item
-                               ? mem_printf("items[%u].%.*s", place->item - 1, STR_ARGS(path))
-                               : mem_printf("%.*s", STR_ARGS(path));
+    mem_auto char *steps = mem_printf("%.*s", STR_ARGS(path));
+    unsigned left = place->item;
     yaml_parser_t parser;
     yaml_document_t doc;
     size_t line = 0;
@@ -53,6 +65,7 @@ size_t yaml_place_line(const struct yaml_place *place, struct str path)
                                  place->text.n);
     if (yaml_parser_load(&parser, &doc)) {
         const yaml_node_t *node = yaml_document_get_root_node(&doc);
+        if (node && left) node = place_item(&doc, node, &left);
         if (node) line = node->start_mark.line;
         for (const char *at = steps; node && *at; at += strspn(at, "\"].")) {
             const char *ends = *at == '[' ? "\"]" : ".[";

@@ -7,7 +7,8 @@ struct yaml_place {
     const char *file;
     struct str text; /* The document, which yaml_parse_source must have accepted. */
     size_t skipped;  /* The number of lines of the file that precede it. */
-    unsigned item;   /* The manifest's position in the `items` of a List, counted from 1, or 0. */
+    /* The manifest's position among those of a List, counted from 1 and through nested Lists, or 0. */
+    unsigned item;
 };
 
 /* Returns the line of the field or, if the manifest lacks it, of what would contain it. `path` has steps such as

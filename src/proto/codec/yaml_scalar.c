@@ -2,6 +2,7 @@
 
 #include "proto/codec/mp.h"
 
+#include <ctype.h>
 #include <math.h>
 #include <stdlib.h>
 
@@ -94,7 +95,7 @@ static bool scalar_float(const char *text, struct buf *out)
     return true;
 }
 
-bool yaml_put_plain(struct str text, struct buf *out)
+static bool scalar_plain(struct str text, bool ignores_case, struct buf *out)
 {
     static const char *const never[] = {".inf",  ".Inf",  ".INF",  "+.inf", "+.Inf",
                                         "+.INF", "-.inf", "-.Inf", "-.INF", ".nan",
@@ -105,10 +106,21 @@ bool yaml_put_plain(struct str text, struct buf *out)
     if (scalar_in(text, never)) return false;
     bool digit = strchr("+-.0123456789", text.p[0]) && text.n <= NUMBER_MAX;
     for (size_t i = 0; digit && i < text.n; i++)
-        if (text.p[i] != '_') number[n++] = text.p[i];
+        if (text.p[i] != '_')
+            number[n++] = ignores_case ? (char)tolower((unsigned char)text.p[i]) : text.p[i];
     number[n] = '\0';
     if (!digit || strlen(number) != n ||
         (!scalar_integer(number, out) && !scalar_float(number, out)))
         mp_put_str(out, text);
     return true;
+}
+
+bool yaml_put_plain(struct str text, struct buf *out)
+{
+    return scalar_plain(text, false, out);
+}
+
+bool yaml_put_plain_like_kubectl(struct str text, struct buf *out)
+{
+    return scalar_plain(text, true, out);
 }
