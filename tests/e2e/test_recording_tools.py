@@ -3,6 +3,7 @@ import json
 import os
 import re
 import subprocess
+import urllib.parse
 import urllib.request
 from typing import Any
 
@@ -107,6 +108,16 @@ class RecordingTools(RecordingTest):
         request = urllib.request.Request(root + MAPS, json.dumps(config_map("from-page")).encode(), headers)
         DIRECT.open(request).close()
         self.source.get(f"{MAPS}/from-page")
+
+    def test_the_command_of_the_web_ui_works_in_another_terminal(self) -> None:
+        page = self.recorder.serve_page(self, "--source-kubeconfig", os.path.relpath(self.source.kubeconfig))
+        root, token = re.findall(r"(http://[^/]+).*token=(\w+)", page)[0]
+        with DIRECT.open(urllib.request.Request(root + MAPS, headers={"Authorization": f"Bearer {token}"})) as answer:
+            options = urllib.parse.unquote(answer.headers["Logship-Options"])
+        self.source.create(config_map("pasted"))
+        command = f"{LOGSHIP} past undo --revision {self.last_revision(f'{MAPS}/pasted')} --yes{options}"
+        subprocess.run(command, shell=True, check=True, cwd="/", env={"HOME": "/nonexistent"}, timeout=120)
+        self.assertEqual(self.source.call("GET", f"{MAPS}/pasted")[0], 404)
 
     def test_erase_verify_and_replay(self) -> None:
         self.wait_for(f"{MAPS}/erased")

@@ -7,6 +7,7 @@ const noAnswer = "No answer from the cluster. Retrying…";
 let server = root.href; // as others reach it
 let context = ""; // The kubeconfig context, which only `logship ui` knows.
 let source = ""; // The name of the recorded cluster, once `logship ui` has passed a request to it.
+let options: string | undefined; // The options with which `logship ui` reaches the cluster, quoted for a shell.
 let lagSeconds: number | undefined;
 
 export class Refusal extends Error {
@@ -82,6 +83,7 @@ async function send(path: string, q: Question): Promise<Response> {
   }
   const behind = response.headers.get("Logship-Server");
   const named = decodeName(response.headers.get("Logship-Context"));
+  if (response.headers.has("Logship-Options")) options = decodeName(response.headers.get("Logship-Options"));
   if (behind && response.headers.has("Logship-Source")) {
     source = `${named} (${new URL(behind).host})`;
   } else {
@@ -130,6 +132,11 @@ export function publicAddress(): string {
 export function clusterName(): string {
   const { host } = new URL(server);
   return context ? `${context} (${host})` : host;
+}
+
+/** Returns undefined unless `logship ui` serves the page. */
+export function commandOptions(): string | undefined {
+  return options;
 }
 
 export function sourceName(): string {

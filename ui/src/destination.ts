@@ -1,5 +1,5 @@
 // The cluster that an undo or a restore writes to. On a recording, `logship ui` passes these requests to the source.
-import { ask, isRefusal, type Question, sourceName } from "./api.ts";
+import { ask, commandOptions, isRefusal, type Question, sourceName } from "./api.ts";
 import { visible } from "./model/change.ts";
 import { type Doc, rebase } from "./model/document.ts";
 
@@ -30,6 +30,16 @@ export async function openDestination(recorded: boolean | undefined): Promise<De
   }
   if (!sourceName()) return { problem: "that needs your own credentials. Run 'logship ui', or the command below" };
   return { cluster: visible(sourceName()), user: visible(review.status?.userInfo?.username ?? "") };
+}
+
+/** Completes a command of `past` as the command line does in its hints, so that it goes to the same history. */
+export function pastCommand(words: string): string {
+  const options = commandOptions();
+  if (options !== undefined) return `logship past ${words}${options}`;
+  // A recorder does not know where the user keeps its kubeconfig.
+  return "Logship-Source" in headers
+    ? `logship past ${words} --kubeconfig RECORDING/kubeconfig`
+    : `kubectl past ${words}`;
 }
 
 /** Returns the body for the source's current version, or throws if more than the status has changed there. */

@@ -318,6 +318,7 @@ try {
   const dialog = page.getByRole("dialog");
   await shows(dialog.locator(".where"), "shop");
   await shows(dialog.locator(".new"), "registry.example/web:1");
+  assert.match(await dialog.locator("code").last().innerText(), /^logship past undo --revision \d+.* --kubeconfig \//);
   assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), "the page fits");
   await button(dialog, "Undo").click();
   await shows(dialog, "The incident has ended.");

@@ -67,6 +67,17 @@ void suggestions_add_cluster(struct record_list *words)
         record_list_add(words, FIELD_VALUE(NULL, it.value));
 }
 
+void suggestions_add_source(const char *kubeconfig, const char *context, struct record_list *words)
+{
+    const char *const rows[][2] = {{"--source-kubeconfig", kubeconfig},
+                                   {"--source-context", context}};
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        if (!rows[i][1]) continue;
+        record_list_add(words, FIELD_TEXT(NULL, rows[i][0]));
+        record_list_add(words, FIELD_TEXT(NULL, rows[i][1]));
+    }
+}
+
 static void suggestions_put_words(const struct buf *words, struct buf *out)
 {
     mp_each(it, mp_read_buf(words)) printable_put_command(out, " %.*s", STR_ARGS(it.value.s));

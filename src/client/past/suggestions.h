@@ -13,7 +13,9 @@ void suggestions_set_destination(const struct access_options *access);
 
 /* Adds the words that select the cluster with the history. They never include a token. */
 void suggestions_add_cluster(struct record_list *words);
-/* Appends those words, each after a space. */
+/* Adds the words that choose the cluster to which a command on a recording writes. Either choice may be NULL. */
+void suggestions_add_source(const char *kubeconfig, const char *context, struct record_list *words);
+/* Appends the words of suggestions_add_cluster, each after a space. */
 void suggestions_put_cluster(struct buf *out);
 /* Does the same, after -n if the user has given it. */
 void suggestions_put_place(struct buf *out);

@@ -4,14 +4,19 @@
 #include "api/encoding/status.h"
 #include "api/page/page.h"
 #include "base/mem.h"
+#include "base/printable.h"
+#include "client/past/suggestions.h"
 #include "client/retry.h"
 #include "client/ui/browser.h"
 #include "client/ui/ui_guard.h"
 #include "net/http_client/http_client.h"
 #include "net/http_forward/http_forward.h"
+#include "proto/record/record.h"
 #include "version.h"
 
+#include <limits.h>
 #include <sodium.h>
+#include <unistd.h>
 #include <uv.h>
 
 enum { UI_CONNECT_MS = 5000, UI_SILENCE_MS = 60 * 1000, UI_STREAM_SILENCE_MS = 4 * 60 * 60 * 1000 };
@@ -27,6 +32,8 @@ struct ui_server {
     struct access_options access;
     char secret[UI_SECRET_TEXT];
     char *link;
+    struct buf
+        command_options; /* What a command needs to reach the same clusters, quoted for a shell. */
 };
 
 /* The state of one request that is being forwarded to the master. */
@@ -55,9 +62,11 @@ static enum http_forward_action ui_response(void *ctx, int status, struct buf *h
     /* The web UI needs the master's URL for shareable links, because this machine's address is useless to other
      * people. */
     buf_printf(headers, "Logship-Server: https://%s%s\r\n", p->url->address, p->url->prefix);
-    /* The web UI names the cluster as the user knows it. */
+    /* The web UI names the cluster as the user knows it, also in the commands that it shows. */
     buf_puts(headers, "Logship-Context: ");
     http_put_escaped(str_of(session_access(p->session)->context), "", headers);
+    buf_puts(headers, "\r\nLogship-Options: ");
+    http_put_escaped(buf_str(&p->server->command_options), "", headers);
     buf_puts(headers, "\r\n");
     if (p->session != p->server->session) buf_puts(headers, SOURCE_HEADER ": true\r\n");
     return status == 401 ? FORWARD_REFUSE : FORWARD_PASS;
@@ -191,6 +200,28 @@ static void ui_handle(void *ctx, struct http_exchange *x)
         ui_pass(s, x);
 }
 
+/* The commands are pasted into another terminal, whose working directory may differ. */
+static char *ui_absolute_path(const char *path)
+{
+    char here[PATH_MAX];
+    if (!path) return NULL;
+    return *path != '/' && getcwd(here, sizeof here) ? mem_printf("%s/%s", here, path)
+                                                     : mem_strdup(path);
+}
+
+static void ui_put_command_options(const struct ui_server *s, struct buf *out)
+{
+    mem_auto char *own = ui_absolute_path(s->access.kubeconfig),
+                  *source = ui_absolute_path(s->source.kubeconfig);
+    struct access_options access = s->access;
+    record_list_auto struct record_list words = {0};
+    access.kubeconfig = own;
+    suggestions_set_cluster(&access, NULL);
+    suggestions_add_cluster(&words);
+    suggestions_add_source(source, s->source.context, &words);
+    mp_each(it, record_list_end(&words)) printable_put_command(out, " %.*s", STR_ARGS(it.value.s));
+}
+
 int ui_server_start(struct ui_server **out, const struct ui_server_options *options,
                     struct error *err)
 {
@@ -212,6 +243,7 @@ int ui_server_start(struct ui_server **out, const struct ui_server_options *opti
         mem_free(s);
         return rc;
     }
+    ui_put_command_options(s, &s->command_options);
     s->link = mem_printf("http://%s" PAGE_ROOT "#token=%s%s%s", http_server_address(s->http),
                          s->secret, options->view ? "&" : "", options->view ? options->view : "");
     *out = s;

@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import { ask, type Question } from "../api.ts";
 import { useLoaded } from "../data.ts";
-import { askCluster, type Destination, openDestination, rebaseOnSource } from "../destination.ts";
+import { askCluster, type Destination, openDestination, pastCommand, rebaseOnSource } from "../destination.ts";
 import { visible } from "../model/change.ts";
 import { type Doc, objectChanges } from "../model/document.ts";
 import { flatten } from "../model/fields.ts";
@@ -57,7 +57,7 @@ async function makePlan({ resource, ns, name, revision }: Wanted, reveal: boolea
 }
 
 function commandFor({ resource, ns, name, revision }: Wanted): string {
-  return shellCommand`kubectl past restore ${resource}/${name} --at ${revision}` + (ns && shellCommand` -n ${ns}`);
+  return shellCommand`restore ${resource}/${name} --at ${revision}` + (ns && shellCommand` -n ${ns}`);
 }
 
 /** The command does more than the web UI when it recreates one of these. */
@@ -136,7 +136,7 @@ export function Restore({ wanted, close }: { wanted: Wanted; close: () => void }
       {error !== undefined && <Problem error={error} what="Nothing was restored" />}
       {state !== "done" && (
         <p class="quiet">
-          From a terminal: <code>{visible(commandFor(wanted) + (force ? " --force" : ""))}</code>
+          From a terminal: <code>{visible(pastCommand(commandFor(wanted) + (force ? " --force" : "")))}</code>
         </p>
       )}
       <form method="dialog">

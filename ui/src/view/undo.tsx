@@ -1,6 +1,7 @@
 // The dialog that previews an undo, applies it, and then reports whether the incident has ended.
 import { useState } from "preact/hooks";
 import { type Loaded, useLoaded } from "../data.ts";
+import { pastCommand } from "../destination.ts";
 import type { Diagnosed } from "../diagnosis.ts";
 import { showActor, visible } from "../model/change.ts";
 import { type Incident, remaining } from "../model/incidents.ts";
@@ -199,7 +200,7 @@ export function Undo({ request, diagnosis, close }: Props) {
       {(!result || result.failures.size > 0) && (
         <p class="quiet">
           From a terminal:{" "}
-          <code>{visible(shellCommand`kubectl past undo --revision ${revisions.join()}` + options)}</code>
+          <code>{visible(pastCommand(shellCommand`undo --revision ${revisions.join()}` + options))}</code>
         </p>
       )}
       <form method="dialog">

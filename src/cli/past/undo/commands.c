@@ -26,8 +26,7 @@ void undo_add_place(const struct past_cli *p, const struct past_target *t,
 
 void undo_add_source(const struct recorded_cluster *source, struct record_list *words)
 {
-    undo_add_option(words, "--source-kubeconfig", source->kubeconfig);
-    undo_add_option(words, "--source-context", source->context);
+    suggestions_add_source(source->kubeconfig, source->context, words);
 }
 
 /* Returns the namespace that contains every object that the undo changed. Returns NULL if they are in several
