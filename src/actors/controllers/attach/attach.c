@@ -35,8 +35,7 @@ static const struct claim_user *first_user_from(const struct attacher *a,
     struct str name = mp_str(mp_get(ref, "name"));
     istr ns = name.n ? istr_find(mp_str(mp_get(ref, "namespace"))) : NULL;
     const struct object *claim = ns ? world_get(w, kind_pvc, ns, name) : NULL;
-    const struct object *driver = world_get(w, kind_csidriver, NULL, volume_driver(volume));
-    if (driver && !mp_bool(doc_path(driver->body, "spec.attachRequired"), true)) return NULL;
+    if (volume_driver(volume).n && !volume_needs_attaching(w, volume)) return NULL;
     if (!claim || !claim_is_bound(claim) || volume_of_claim(w, claim) != volume) return NULL;
     const struct claim_users *users = system_claim_users(a->reconciler.system);
     return node.n ? claim_users_from(users, ns, name, node) : claim_users_placed(users, ns, name);
@@ -46,12 +45,6 @@ const struct claim_user *attach_first_user(const struct attacher *a, const struc
                                            struct str node)
 {
     return skip_finished(first_user_from(a, volume, node), node);
-}
-
-static bool is_for_many_nodes(const struct object *volume)
-{
-    struct mp modes = doc_path(volume->body, "spec.accessModes");
-    return mp_list_has(modes, STR("ReadWriteMany")) || mp_list_has(modes, STR("ReadOnlyMany"));
 }
 
 static void attachment_create(struct work_item *item, const struct object *volume, istr node,
@@ -116,7 +109,7 @@ static void attach_to_node(struct attacher *a, struct work_item *item, const str
         waits = !str_eq(attachment_volume(own), object_name(volume));
     } else if (!world_get(w, kind_node, NULL, istr_str(node))) {
         waits = true;
-    } else if (is_for_many_nodes(volume)) {
+    } else if (volume_is_for_many_nodes(volume)) {
         attachment_create(item, volume, node, name.text);
     } else if (present->count) {
         for (; user; user = attach_next_user(user, istr_str(node)))
@@ -167,8 +160,8 @@ void attach_volume(struct attacher *a, struct work_item *item, const struct obje
         attach_to_node(a, item, volume, item->ns);
         return;
     }
-    bool chooses =
-        !is_for_many_nodes(volume) && !attachments_of(&a->by_volume, object_name(volume))->count;
+    bool chooses = !volume_is_for_many_nodes(volume) &&
+                   !attachments_of(&a->by_volume, object_name(volume))->count;
     istr node = chooses ? choose_node(a, volume) : NULL;
     if (node)
         attachment_create(item, volume, node, attachment_name(volume, node).text);
@@ -181,6 +174,6 @@ void attach_queue_volume(struct attacher *a, const struct object *attachment, ui
     struct str name = attachment_volume(attachment);
     const struct object *volume = world_get(a->reconciler.world, kind_pv, NULL, name);
     if (!volume) return;
-    istr node = is_for_many_nodes(volume) ? istr_get(attachment_node(attachment)) : NULL;
+    istr node = volume_is_for_many_nodes(volume) ? istr_get(attachment_node(attachment)) : NULL;
     work_queue_add(&a->reconciler.queue, kind_pv, node, name, cause);
 }

@@ -203,15 +203,33 @@ void claim_needs_free(struct claim_needs *w)
     w->selector = NULL;
 }
 
+const struct claim_need claim_need_rows[CLAIM_NEEDS] = {
+    {.field = "resources.requests.storage", .refusal = "requested PV is too small"},
+    {.field = "storageClassName", .refusal = "storageClassName does not match"},
+    {.field = "volumeAttributesClassName", .refusal = "volumeAttributesClassName does not match"},
+    {.field = "volumeMode", .refusal = "incompatible volumeMode"},
+    {.field = "accessModes", .refusal = "incompatible accessMode"},
+    {.field = "selector"},
+};
+
+unsigned claim_needs_differences(const struct claim_needs *w, const struct object *volume)
+{
+    struct mp labels = doc_path(volume->body, "metadata.labels");
+    const bool is_unmet[CLAIM_NEEDS] = {
+        volume_bytes(volume) < w->bytes,
+        !str_eq(storage_class_name(doc_root(volume->body)), w->class),
+        !str_eq(attributes_class_of(volume), w->attributes),
+        volume_is_block(volume) != w->block,
+        w->access_modes & ~access_modes_of(doc_path(volume->body, "spec")),
+        w->selects && !(w->selector && selector_matches(w->selector, labels)),
+    };
+    unsigned differences = 0;
+    for (unsigned i = 0; i < CLAIM_NEEDS; i++) differences |= (unsigned)is_unmet[i] << i;
+    return differences;
+}
+
 const char *claim_needs_unmet(const struct claim_needs *w, const struct object *volume)
 {
-    if (volume_bytes(volume) < w->bytes) return "requested PV is too small";
-    if (!str_eq(storage_class_name(doc_root(volume->body)), w->class))
-        return "storageClassName does not match";
-    if (!str_eq(attributes_class_of(volume), w->attributes))
-        return "volumeAttributesClassName does not match";
-    if (volume_is_block(volume) != w->block) return "incompatible volumeMode";
-    if (w->access_modes & ~access_modes_of(doc_path(volume->body, "spec")))
-        return "incompatible accessMode";
-    return NULL;
+    unsigned differences = claim_needs_differences(w, volume);
+    return differences ? claim_need_rows[__builtin_ctz(differences)].refusal : NULL;
 }

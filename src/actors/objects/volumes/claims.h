@@ -75,6 +75,14 @@ bool volume_is_block(const struct object *volume);
 /* Returns the name of the VolumeAttributesClass of a claim or volume, or an empty string if it has none. */
 struct str attributes_class_of(const struct object *o);
 
+/* Each need has a field in the claim's spec. Its refusal is NULL if it does not apply to a volume that is requested by
+ * name. */
+enum { CLAIM_NEEDS = 6 };
+extern const struct claim_need {
+    const char *field, *refusal;
+} claim_need_rows[CLAIM_NEEDS];
+/* Returns a bit for each of these needs that the volume does not meet. */
+unsigned claim_needs_differences(const struct claim_needs *w, const struct object *volume);
 /* Checks a volume that a claim requests by name. Returns the reason why the volume does not meet the claim's needs, in
  * Kubernetes' wording, or NULL if it meets them. */
 const char *claim_needs_unmet(const struct claim_needs *w, const struct object *volume);

@@ -14,6 +14,27 @@ struct object *volume_of_claim(struct world *w, const struct object *claim)
     return volume && volume_is_for(volume, claim) ? volume : NULL;
 }
 
+bool volume_needs_attaching(struct world *w, const struct object *volume)
+{
+    /* These are the sources for which Kubernetes has an attacher of its own, or has moved it to a CSI driver. */
+    static const char disks[] =
+        "awsElasticBlockStore|azureDisk|cinder|fc|gcePersistentDisk|iscsi|vsphereVolume";
+    struct str name = volume_driver(volume);
+    if (name.n) {
+        const struct object *driver = world_get(w, kind_csidriver, NULL, name);
+        return !driver || mp_bool(doc_path(driver->body, "spec.attachRequired"), true);
+    }
+    mp_each(it, doc_path(volume->body, "spec"))
+        if (str_is_one_of(it.key, disks)) return true;
+    return false;
+}
+
+bool volume_is_for_many_nodes(const struct object *volume)
+{
+    struct mp modes = doc_path(volume->body, "spec.accessModes");
+    return mp_list_has(modes, STR("ReadWriteMany")) || mp_list_has(modes, STR("ReadOnlyMany"));
+}
+
 struct mp node_out_of_service(const struct object *node)
 {
     mp_each(it, doc_path(node->body, "spec.taints"))

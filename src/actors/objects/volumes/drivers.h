@@ -9,6 +9,11 @@ struct str volume_driver(const struct object *volume);
 /* Returns the PersistentVolume that is bound to the claim, or NULL. */
 struct object *volume_of_claim(struct world *w, const struct object *claim);
 
+/* Returns whether the volume must be attached to a node before a pod can use it. */
+bool volume_needs_attaching(struct world *w, const struct object *volume);
+/* Returns whether the volume may be attached to several nodes at once. */
+bool volume_is_for_many_nodes(const struct object *volume);
+
 /* The user that attaches volumes and writes a Node's status.volumesAttached. */
 #define ATTACH_USER "system:serviceaccount:kube-system:attachdetach-controller"
 /* Returns the node's out-of-service taint, with which an operator confirms that the machine is powered off. The result
