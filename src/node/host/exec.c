@@ -86,7 +86,7 @@ static int exec_spawn(struct exec_child *c, const char *const *argv, const struc
     return rc;
 }
 
-static void exec_read_output(int *fd, struct buf *to)
+static void exec_read_output(int *fd, struct buf *to, size_t max)
 {
     char chunk[8192];
     ssize_t n = read(*fd, chunk, sizeof chunk);
@@ -94,7 +94,7 @@ static void exec_read_output(int *fd, struct buf *to)
         if (n == 0 || errno != EINTR) exec_close(fd);
         return;
     }
-    if (to->len < EXEC_OUT_MAX) buf_append(to, chunk, (size_t)n);
+    if (to->len <= (max ? max : EXEC_OUT_MAX)) buf_append(to, chunk, (size_t)n);
 }
 
 static void exec_write_input(struct exec_child *c, const struct exec_options *o, size_t *given)
@@ -122,8 +122,9 @@ static int exec_transfer(struct exec_child *c, const struct exec_options *o, str
         if (poll(fds, 4, (int)(end - now)) < 0 && errno != EINTR) return E_TIMEOUT;
         if (fds[3].revents) return E_GONE;
         if (c->in >= 0 && fds[0].revents) exec_write_input(c, o, &given);
-        if (c->out >= 0 && fds[1].revents) exec_read_output(&c->out, out);
-        if (c->err >= 0 && fds[2].revents) exec_read_output(&c->err, noise);
+        if (c->out >= 0 && fds[1].revents) exec_read_output(&c->out, out, o->out_max);
+        if (o->out_max && out->len > o->out_max) return E_TOOBIG;
+        if (c->err >= 0 && fds[2].revents) exec_read_output(&c->err, noise, 0);
     }
     return 0;
 }
@@ -156,6 +157,8 @@ int exec_run(const char *const *argv, const struct exec_options *options, struct
     while (waitpid(c.pid, &status, 0) < 0 && errno == EINTR) {
     }
     if (cut == E_GONE) return error_set(err, cut, "%s was cancelled", argv[0]);
+    if (cut == E_TOOBIG)
+        return error_set(err, cut, "%s printed more than %zu MiB", argv[0], o->out_max >> 20);
     if (cut) return error_set(err, cut, "%s did not finish in time", argv[0]);
     if (o->shares_stderr) out = &noise;
     if (WIFSIGNALED(status)) {

@@ -15,6 +15,8 @@ struct exec_options {
     /* A descriptor that kills the program and its whole process group when it becomes readable, or 0 for none. */
     int cancel;
     struct buf *errors; /* Receives the program's stderr, up to about 4 MiB. It may be NULL. */
+    /* The run fails with E_TOOBIG if stdout is larger than this. With 0, stdout is cut off after about 4 MiB. */
+    size_t out_max;
     /* These give the program the stdin or stderr of this process, so that it can talk to the user. With a shared
      * stderr, errors quote none of its output. */
     bool shares_stdin, shares_stderr;
