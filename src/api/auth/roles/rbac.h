@@ -16,6 +16,9 @@ struct rbac_user {
     /* The user's groups as an array of strings, or MP_END if there are none. */
     struct mp groups;
 };
+/* Returns a ServiceAccount as a user, who points into the two empty buffers. */
+struct rbac_user rbac_account_user(struct str ns, struct str account, struct buf *name,
+                                   struct buf *groups);
 bool rbac_user_in_group(const struct rbac_user *u, const char *group);
 /* Reads a subject of a binding in the namespace `ns`. Returns "User" or "Group" and sets `name`, or returns an empty
  * string if the subject matches nobody. A ServiceAccount counts as a user. */

@@ -1,6 +1,17 @@
 /* Decides what a user may do from the table of RBAC roles and bindings. */
 #include "api/auth/roles/rbac_internal.h"
 
+#include "api/auth/credentials/account_claims.h"
+struct rbac_user rbac_account_user(struct str ns, struct str account, struct buf *name,
+                                   struct buf *groups)
+{
+    buf_printf(name, "system:serviceaccount:%.*s:%.*s", STR_ARGS(ns), STR_ARGS(account));
+    mp_put_array(groups, 3);
+    account_put_groups(ns, groups);
+    mp_put_z(groups, "system:authenticated");
+    return (struct rbac_user){buf_str(name), mp_read_buf(groups)};
+}
+
 bool rbac_user_in_group(const struct rbac_user *u, const char *group)
 {
     return mp_list_has(u->groups, str_of(group));
