@@ -4,10 +4,13 @@
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/pods.h"
+#include "actors/objects/volumes/claim_users.h"
 #include "actors/objects/volumes/claims.h"
+#include "actors/objects/volumes/drivers.h"
 #include "base/mem.h"
 #include "kube/references/pod_start.h"
 #include "kube/selector/selector.h"
+#include "node/runtime/image_name.h"
 #include "proto/node/local_path.h"
 #include "proto/object/containers.h"
 #include "proto/object/object_fields.h"
@@ -20,8 +23,10 @@ enum {
 struct surroundings {
     struct subscriber subscriber;
     struct simulation *fork;
-    struct buf changed, waiting; /* Both are arrays of references to objects. */
-    istr ns;                     /* The namespace of the pod that is starting. */
+    /* These are arrays of references to objects. The pods in `unattached` wait for another pod to end. */
+    struct buf changed, waiting, unattached;
+    bool has_pod_ended;
+    istr ns;                 /* The namespace of the pod that is starting. */
     struct map provisioners; /* The names of those that the cluster has used, as a set of istr. */
 };
 
@@ -112,13 +117,70 @@ static bool kubelet_completes(const struct simulation *s, const struct object *p
            mp_i64(doc_path(job->object->body, "spec.completions"), 1) <= COMPLETIONS_MAX;
 }
 
-static struct doc *kubelet_status(struct surroundings *around, struct object *pod)
+/* Returns the pod that has the claim's volume before this one: one that runs, or else the oldest. */
+static const struct object *kubelet_find_holder(const struct simulation *s,
+                                                const struct object *pod, struct str claim)
+{
+    const struct object *oldest = pod;
+    for (const struct claim_user *user =
+             claim_users_placed(system_claim_users(s->system), pod->id->ns, claim);
+         user; user = claim_users_next(user)) {
+        const struct object *other = user->pod->object;
+        if (other == pod || !pod_is_active(other) || kubelet_completes(s, other)) continue;
+        if (!str_is(pod_phase(other), "Pending")) return other;
+        if (other->id->created_revision < oldest->id->created_revision) oldest = other;
+    }
+    return oldest == pod ? NULL : oldest;
+}
+
+static void kubelet_check_attachments(struct surroundings *around, struct object *pod,
+                                      struct buf *why)
+{
+    const struct simulation *s = around->fork;
+    mp_each(it, doc_path(pod->body, "spec.volumes")) {
+        struct str name = mp_str(mp_path(it.value, "persistentVolumeClaim.claimName"));
+        const struct object *claim =
+            name.n ? world_get(s->world, kind_pvc, pod->id->ns, name) : NULL;
+        const struct object *volume = claim ? volume_of_claim(s->world, claim) : NULL;
+        if (!volume || volume_is_for_many_nodes(volume) ||
+            !volume_needs_attaching(s->world, volume))
+            continue;
+        const struct object *holder = kubelet_find_holder(s, pod, name);
+        if (!holder || !s->options.awaits_volume(s->options.leader.ctx, pod, holder, volume) ||
+            holder->node == pod->node)
+            continue;
+        buf_printf(why,
+                   "Multi-Attach error: the volume of the claim %.*s attaches to one node, and a "
+                   "pod on another node keeps it",
+                   STR_ARGS(name));
+        surroundings_note(&around->unattached, pod);
+        return;
+    }
+}
+
+/* Returns whether the name of an image is malformed, which a kubelet notices without a registry. */
+static bool kubelet_check_images(struct mp spec, struct buf *why)
+{
+    pod_each_container(it, spec) {
+        mem_auto char *full = NULL;
+        struct error err = {0};
+        if (image_name_full(mp_str(mp_get(it.value, "image")), &full, &err) >= 0) continue;
+        buf_puts(why, err.text);
+        return true;
+    }
+    return false;
+}
+
+/* Returns the status of a pod that cannot start, or NULL. A kubelet reports a failed mount only in an Event, but in a
+ * fork the status has every reason. */
+static struct doc *kubelet_waiting_status(struct surroundings *around, struct object *pod)
 {
     struct mp spec = doc_path(pod->body, "spec");
     struct start_obstacle obstacle;
     around->ns = pod->id->ns;
     pod_start_obstacle(spec, kubelet_look_up, around, &obstacle);
     buf_auto struct buf why = obstacle.message;
+    bool lacks_image = !why.len && kubelet_check_images(spec, &why);
     kubelet_check_bundles(around->fork, spec, &why);
     for (struct mp_iter it = mp_items(mp_get(spec, "containers")); !why.len && mp_iter_next(&it);) {
         struct str port = kubelet_unknown_port(it.value);
@@ -126,17 +188,25 @@ static struct doc *kubelet_status(struct surroundings *around, struct object *po
             buf_printf(&why, "a probe uses the port \"%.*s\", which its container does not declare",
                        STR_ARGS(port));
     }
-    if (why.len) {
-        /* A kubelet reports a failed mount only in an Event, but in a fork the status has every reason. */
-        struct record_field waiting =
-            FIELD_MAP("waiting", FIELD_TEXT("reason", "CreateContainerConfigError"),
-                      FIELD_TEXT("message", &why));
+    if (why.len)
         surroundings_note(&around->waiting, pod);
-        return RECORD_DOC(
-            FIELD_TEXT("phase", "Pending"),
-            FIELD_ARRAY("containerStatuses", RECORD(FIELD_TEXT("name", obstacle.container),
-                                                    FIELD_MAP("state", waiting))));
-    }
+    else if (around->fork->options.awaits_volume)
+        kubelet_check_attachments(around, pod, &why);
+    if (!why.len) return NULL;
+    struct record_field waiting = FIELD_MAP(
+        "waiting",
+        FIELD_TEXT("reason", lacks_image ? "InvalidImageName" : "CreateContainerConfigError"),
+        FIELD_TEXT("message", &why));
+    return RECORD_DOC(
+        FIELD_TEXT("phase", "Pending"),
+        FIELD_ARRAY("containerStatuses",
+                    RECORD(FIELD_TEXT("name", obstacle.container), FIELD_MAP("state", waiting))));
+}
+
+static struct doc *kubelet_status(struct surroundings *around, struct object *pod)
+{
+    struct doc *waiting = kubelet_waiting_status(around, pod);
+    if (waiting) return waiting;
     if (kubelet_completes(around->fork, pod)) return RECORD_DOC(FIELD_TEXT("phase", "Succeeded"));
     unsigned n = (unsigned)pod->revision;
     mem_auto char *ip = mem_printf("10.%u.%u.%u", n >> 16 & 255, n >> 8 & 255, n & 255),
@@ -218,15 +288,18 @@ static void provisioner_sync(const struct surroundings *around, const struct obj
     put_claim_ref(&reference, claim);
     struct command *c = command_new(COMMAND_CREATE, kind_pv, NULL, uid_str(&claim->id->uid, uid),
                                     istr_of(FORK_USER));
+    /* A provisioner without a CSIDriver, such as one of local directories, makes volumes that need no attaching. */
+    const struct record_field source =
+        world_get(s->world, kind_csidriver, NULL, mp_str(provisioner))
+            ? FIELD_MAP("csi", FIELD_TEXT("driver", provisioner), FIELD_TEXT("volumeHandle", uid))
+            : FIELD_MAP("hostPath", FIELD_TEXT("path", "/provisioned"));
     c->status = RECORD_DOC(FIELD_TEXT("phase", "Pending"));
     c->body = RECORD_DOC(FIELD_MAP("metadata", FIELD_NONE),
                          FIELD_MAP("spec", FIELD_COPY("accessModes", spec),
                                    FIELD_COPY("volumeMode", spec),
                                    FIELD_COPY("volumeAttributesClassName", spec),
                                    FIELD_VALUE("capacity", mp_path(spec, "resources.requests")),
-                                   FIELD_VALUE("claimRef", &reference),
-                                   FIELD_MAP("csi", FIELD_TEXT("driver", provisioner),
-                                             FIELD_TEXT("volumeHandle", uid)),
+                                   FIELD_VALUE("claimRef", &reference), source,
                                    FIELD_TEXT("storageClassName", object_name(class))));
     system_send(s->system, c);
 }
@@ -253,9 +326,12 @@ static bool surroundings_concern(const struct object *o)
 
 static void surroundings_changed(struct subscriber *s, const struct change *c)
 {
+    struct surroundings *around = container_of(s, struct surroundings, subscriber);
     if (c->after && surroundings_concern(c->after) &&
         (c->type != EVENT_STATUS || !str_is(c->txn->user, FORK_USER)))
-        surroundings_note(&container_of(s, struct surroundings, subscriber)->changed, c->after);
+        surroundings_note(&around->changed, c->after);
+    around->has_pod_ended |=
+        c->before && c->before->id->kind == kind_pod && !(c->after && pod_is_active(c->after));
 }
 
 static bool pod_backs_off(const struct object *pod)
@@ -309,12 +385,15 @@ static void surroundings_drain(struct surroundings *around, struct buf *queue, b
 void surroundings_act(struct surroundings *around, bool retries)
 {
     if (retries) surroundings_drain(around, &around->waiting, true);
+    if (around->has_pod_ended) surroundings_drain(around, &around->unattached, true);
+    around->has_pod_ended = false;
     surroundings_drain(around, &around->changed, true);
 }
 
 void surroundings_free(struct surroundings *around)
 {
     surroundings_drain(around, &around->waiting, false);
+    surroundings_drain(around, &around->unattached, false);
     surroundings_drain(around, &around->changed, false);
     list_remove(&around->subscriber.link);
     map_free(&around->fork->other_schedulers);
