@@ -107,18 +107,21 @@ int manifests_parse(const char *file, struct str text, manifest_fn *fn, void *ct
     buf_auto struct buf mended = BUF_INIT;
     put_mended(text, &mended);
     struct str rest = buf_str(&mended), section = {0};
-    const char *counted = rest.p;
+    const char *counted = rest.p, *end = rest.p;
     int rc = 0;
     for (unsigned n = 0; !rc && (section.n || yaml_documents_next(&rest, &section));) {
         buf_auto struct buf packed = BUF_INIT;
         source.text = yaml_documents_take_json(&section);
+        const struct str lead = {end, (size_t)(source.text.p - end)};
+        end = source.text.p + source.text.n;
         source.skipped += count_lines(counted, source.text.p);
         counted = source.text.p;
         rc = yaml_parse_source(&source, &packed, err);
         if (rc) return error_wrap(err, rc, "%s, document %u", file, n + 1);
         struct mp object = mp_read_buf(&packed);
         if (object.type == MP_NIL) continue;
-        rc = take_object(&r, &(struct yaml_place){file, source.text, source.skipped, 0}, object);
+        rc = take_object(&r, &(struct yaml_place){file, source.text, source.skipped, .lead = lead},
+                         object);
         n++;
     }
     return rc;

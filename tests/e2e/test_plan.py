@@ -1,34 +1,19 @@
 """Plans against one cluster, which none of them changes. bench/plan compares plans with real Kubernetes."""
-import copy
 import http.server
 import json
 import os
 import subprocess
 import threading
-import unittest
 
 from cluster import LOGSHIP, Cluster, eventually
 from plan_objects import (
     API, BUDGET, CHART, CRD, DB, INGRESS, LOGIN, NIGHTLY, ROLE, SETTINGS, SHOP, WEB, WIDGET, manifest, service,
     workload,
 )
+from planning import CONTAINER, POD, Planning, edit
 from pod_signer import PodSigner
 
-POD = "spec.template.spec"
-CONTAINER = f"{POD}.containers.0"
 ADMISSION = "admissionregistration.k8s.io/v1"
-
-
-def edit(original, path, value):
-    """Returns a copy in which the field at the dotted path has this value, or is removed if that is None."""
-    result = at = copy.deepcopy(original)
-    *parents, last = (int(step) if step.isdigit() else step for step in path.split("."))
-    for step in parents:
-        at = at[step] if isinstance(at, list) else at.setdefault(step, {})
-    at[last] = value
-    if value is None:
-        del at[last]
-    return result
 
 
 def policy(app, **spec):
@@ -63,7 +48,7 @@ SPREAD = {"maxSkew": 1, "topologyKey": "kubernetes.io/hostname", "whenUnsatisfia
 HARMFUL = [
     ([edit(service("api"), "spec.selector.app", "apj")], "now endpoints Service/api", "api spec.selector.app"),
     ([edit(service("api"), "spec.ports.0.targetPort", 81)], "now port Service/api", ".targetPort"),
-    ([edit(service("api"), "spec.ports.0.port", 81)], "now port Service/api", "Port"),
+    ([edit(service("api"), "spec.ports.0.port", 81)], "now port Service/api", "].port"),
     ([edit(INGRESS, "spec.defaultBackend.service.name", "wob")], "now port Ingress/web", "service.name"),
     ([edit(API, f"{CONTAINER}.resources.requests.cpu", "9000")], "now full Deployment/api", "requests.cpu"),
     ([edit(API, f"{POD}.nodeSelector", {"disk": "ssd"})], "now placement Deployment/api", "nodeSelector.disk"),
@@ -144,7 +129,7 @@ class NewerKubernetes(http.server.BaseHTTPRequestHandler):
         pass
 
 
-class Plans(unittest.TestCase):
+class Plans(Planning):
     @classmethod
     def setUpClass(cls):
         cls.cluster = c = Cluster("--nodes", "0", "--sim-nodes", "2", masters=1)
@@ -160,26 +145,6 @@ class Plans(unittest.TestCase):
         eventually(lambda: c.call("POST", "/apis/example.com/v1/namespaces/shop/widgets", WIDGET)[0], equals=201)
         eventually(lambda: [pod["status"]["phase"] for pod in c.get("/api/v1/namespaces/shop/pods")["items"]],
                    equals=["Running"] * 6)
-
-    def run_plan(self, *change, text=None, command=("plan",)):
-        text = text or "\n---\n".join(json.dumps(one, indent=1) for one in change if isinstance(one, dict))
-        options = [one for one in change if not isinstance(one, dict)] + ["-f", "-"] * bool(text)
-        # A master plans with the same code, so it must not leak.
-        return subprocess.run([LOGSHIP, *command, "--kubeconfig", self.cluster.dir / "kubeconfig", "-n", "shop",
-                               *options], input=text, capture_output=True, text=True, timeout=120, check=False,
-                              env=os.environ | {"ASAN_OPTIONS": "detect_leaks=1:exitcode=9"})
-
-    def plan(self, *change):
-        done = self.run_plan(*change, "-o", "json")
-        self.assertIn(done.returncode, (0, 1), done.stderr)
-        report = json.loads(done.stdout)
-        self.assertEqual(done.returncode, min(report["harm"], 1))
-        return report
-
-    def harm(self, *change):
-        return {"{when} {reason} {object[kind]}/{object[name]}".format(**c):
-                "{object[name]} {field}".format(**{"field": ""} | c["cause"])
-                for c in self.plan(*change)["consequences"] if c["severity"] == "harm"}
 
     def unchecked(self, *change):
         return {note["topic"]: note["names"] for note in self.plan(*change)["notChecked"]}

@@ -32,6 +32,7 @@ NEEDS = {  # by the trait that asks for them
     "needs-npm": ("setup/ui", "setup/node-client"),
     "needs-other-libraries": ("release:logship-other",),
     "needs-extras": ("setup/e2e",),
+    "needs-helm": ("setup/helm-3", "setup/helm-4"),
 }
 
 

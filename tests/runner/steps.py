@@ -19,6 +19,7 @@ SETUPS = [
     Job("setup/coverage", ("scripts/setup", "scripts/packages-coverage"), needs=("setup/e2e",)),
     Job("setup/kubectl", ("tests/e2e/get-kubectl", "current"), needs=("setup/packages",)),
     Job("setup/kubectl-1.20", ("tests/e2e/get-kubectl", "1.20"), needs=("setup/packages",)),
+    *(Job(f"setup/helm-{major}", ("tests/e2e/get-helm", major), needs=("setup/packages",)) for major in "34"),
     Job("setup/fast-keys", (*COMPILE_LIBRARY, FAST_KEYS, "tests/support/fast_keys.c"), needs=("setup/packages",)),
     Job("setup/odd-disk", (*COMPILE_LIBRARY, "build/odd_disk.so", "tests/support/odd_disk.c"),
         needs=("setup/packages",)),

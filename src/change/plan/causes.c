@@ -46,6 +46,25 @@ static bool causes_subject_names(struct planner *p, const struct consequence *c,
     return search.found;
 }
 
+/* Returns whether a NetworkPolicy, before or after the change, restricts the side of a connection that is cut off. */
+static bool causes_policy_selects(struct planner *p, const struct consequence *c,
+                                  struct object_key policy)
+{
+    struct world *const worlds[] = {p->unchanged->world, p->changed->world};
+    for (unsigned i = 0; i < COUNT_OF(worlds) * c->affected_count; i++) {
+        struct world *w = worlds[i % COUNT_OF(worlds)];
+        const struct object_key k = c->affected[i / COUNT_OF(worlds)];
+        const struct object *workload = kind_has_pods(k.kind) ? world_find(w, k) : NULL;
+        struct mp spec = object_field(world_find(w, policy), "spec");
+        bool is_client = object_keys_equal(k, c->named) || object_keys_equal(k, c->subject);
+        if (workload && k.ns == policy.ns &&
+            mp_list_has(mp_get(spec, "policyTypes"), is_client ? STR("Egress") : STR("Ingress")) &&
+            selector_selects(mp_get(spec, "podSelector"), object_pod_template(workload)))
+            return true;
+    }
+    return false;
+}
+
 /* Returns how the step's object is connected to the consequence, or 0 if it is not. */
 static fact_set causes_connection(struct planner *p, const struct consequence *c,
                                   const struct plan_step *s)
@@ -54,7 +73,10 @@ static fact_set causes_connection(struct planner *p, const struct consequence *c
     bool is_near = !s->key.ns || s->key.ns == c->subject.ns || s->key.ns == c->named.ns;
     bool is_named = is_near && text_names(c->message, s->key.name);
     if (causes_is_involved(c, s->key)) return FACT_INPUT;
-    if (is_named && causes_subject_names(p, c, s->key)) return FACT_INPUT | FACT_USED;
+    if (is_near && (is_named || kind == kind_configmap) && causes_subject_names(p, c, s->key))
+        return is_named ? FACT_INPUT | FACT_USED : FACT_SERVER;
+    if (kind == kind_networkpolicy && c->reason == SYMPTOM_NETWORK)
+        return causes_policy_selects(p, c, s->key) ? FACT_INPUT : FACT_RELATED | FACT_UNUSED;
     if (!reason_may_come_from(c->reason, kind)) return 0;
     if (!is_near) return FACT_RELATED | FACT_UNUSED;
     if (kind_has_pods(kind)) return FACT_RELATED;
@@ -75,7 +97,9 @@ static fact_set causes_field_facts(const struct consequence *c, const struct cha
                                    bool fits)
 {
     static const fact_set by_signs[] = {0, FACT_MENTIONED, FACT_NAMED, FACT_NAMED | FACT_MENTIONED};
-    struct str value = mp_str(f->after.type ? f->after : f->before);
+    /* A lost permission is named by what the rule had. */
+    bool is_lost = c->reason == SYMPTOM_PERMISSIONS && f->before.type;
+    struct str value = mp_str(f->after.type && !is_lost ? f->after : f->before);
     bool is_distinctive = value.n > 1 && (fits || !str_eq(value, c->subject.name));
     bool names_value =
         is_distinctive && (text_names(c->message, value) || str_eq(value, c->named.name));
@@ -107,13 +131,16 @@ static void causes_add_step(struct buf *candidates, struct arena *memory,
                             const struct consequence *c, struct plan_step *s, fact_set connection)
 {
     const char *only_field = s->fields && !s->fields->next ? s->fields->path : NULL;
-    /* Nearly any symptom can follow from a deletion, or from the loss of a node. */
+    /* Nearly any symptom can follow from a deletion, or from the loss of a node. If the failure names the deleted object,
+     * that counts for more than the field that refers to it. */
+    fact_set if_deleted = FACT_FITS | (connection & FACT_USED ? FACT_NAMED | FACT_MENTIONED : 0);
     causes_add(candidates, memory, (struct part){s, only_field},
-               connection | (s->verb >= PLAN_DELETE ? FACT_FITS : FACT_UNRELATED), 0);
+               connection | (s->verb >= PLAN_DELETE ? if_deleted : FACT_UNRELATED), 0);
     for (const struct changed_field *f = s->fields; f; f = f->next) {
-        unsigned place = causes_is_mere_label(s, f)
-                             ? 0
-                             : path_find(str_of(f->path), reason_rows[c->reason].fields);
+        unsigned place =
+            causes_is_mere_label(s, f)
+                ? 0
+                : path_find(str_of(f->path), c->fields ? c->fields : reason_rows[c->reason].fields);
         /* A step that was refused has removed nothing. */
         fact_set facts = s->has_effect || f->after.type ? causes_field_facts(c, f, place) : 0;
         if (facts)
@@ -122,9 +149,12 @@ static void causes_add_step(struct buf *candidates, struct arena *memory,
     }
 }
 
-static bool causes_counts(const struct consequence *c, const struct plan_step *s)
+/* A hook that Helm has deleted again matters only by its absence. */
+static bool causes_counts(const struct planner *p, const struct consequence *c,
+                          const struct plan_step *s)
 {
-    return c->cause ? s == c->cause : s->has_effect;
+    if (c->cause) return s == c->cause;
+    return s->has_effect && (!step_is_hook(s) || s == plan_map_get(&p->steps_by_key, s->key));
 }
 
 /* The steps of one write, such as the loss of each node of a zone, are one part of the change. */
@@ -132,7 +162,7 @@ static bool causes_have_one_part(const struct planner *p, const struct consequen
 {
     const struct plan_step *last = NULL;
     plan_each_step(s, p) {
-        if (!causes_counts(c, s)) continue;
+        if (!causes_counts(p, c, s)) continue;
         if (last && (!s->write || s->write != last->write)) return false;
         last = s;
     }
@@ -141,12 +171,12 @@ static bool causes_have_one_part(const struct planner *p, const struct consequen
 
 bool causes_find(struct planner *p, struct consequence *c)
 {
-    if (c->field) return true;
+    if (c->field) return !c->is_inferred;
     buf_auto struct buf candidates = BUF_INIT;
     struct arena *memory = arena_new();
     bool is_alone = causes_have_one_part(p, c);
     plan_each_step(s, p) {
-        if (!causes_counts(c, s)) continue;
+        if (!causes_counts(p, c, s)) continue;
         fact_set connection = is_alone ? FACT_PROVEN : causes_connection(p, c, s);
         if (connection) causes_add_step(&candidates, memory, c, s, connection);
     }

@@ -29,6 +29,12 @@ static void endpoints_check_deleted(struct symptoms *all, struct timeline *t)
         timelines_add(&s.affected, server->workload);
         s.minor &= endpoints_is_exposed(w, server->workload);
     }
+    struct str address = service_external_address(t->first);
+    if (address.n) {
+        s.message =
+            str_of(window_printf(w, "its external address %.*s is lost", STR_ARGS(address)));
+        s.minor = false;
+    }
     if (s.affected.count) symptoms_add(all, &s);
 }
 
@@ -56,6 +62,7 @@ void endpoints_compare(struct planner *p, struct symptoms *all, struct timeline 
     }
     struct symptom s = {SYMPTOM_ENDPOINTS, t, .text = endpoints_fault(p, w, t), .minor = !t->first};
     if (!s.text) return;
-    window_each_server(server, w, t, PAIR_BEFORE) timelines_add(&s.affected, server->workload);
+    window_each_server(server, w, t, t->first ? PAIR_BEFORE : PAIR_AFTER)
+        timelines_add(&s.affected, server->workload);
     symptoms_add(all, &s);
 }

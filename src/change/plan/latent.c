@@ -103,8 +103,9 @@ static void latent_try(struct trial *t, trial_fn *act, enum symptom_reason reaso
                *after = act(t, p->changed, t->sides[1]);
     bool was_down = reason == SYMPTOM_EVICTION && t->sides[0] && !t->sides[0]->ready;
     if (after && !before)
-        report_add(p, &(struct consequence){reason, t->key, text, .message = str_of(after),
-                                            .is_warning = was_down});
+        findings_add(p, &(struct consequence){reason, t->key, text, .message = str_of(after),
+                                              .is_warning = was_down,
+                                              .is_of_pods = reason == SYMPTOM_REFUSED});
 }
 
 static void latent_run(struct planner *p, enum plan_phase phase, const struct buf *list,
@@ -118,8 +119,9 @@ static void latent_run(struct planner *p, enum plan_phase phase, const struct bu
         simulation_settle(p->unchanged);
         simulation_settle(p->changed);
     }
-    if (count)
-        workloads_compare(p, workloads_count(p, p->unchanged), workloads_count(p, p->changed));
+    if (!count) return;
+    supplies_report(p);
+    workloads_compare(p, workloads_count(p, p->unchanged), workloads_count(p, p->changed));
 }
 
 /* Returns whether a step has changed the parameters of an admission policy, which may apply to any pod. */

@@ -57,7 +57,7 @@ static void losses_check_data(struct planner *p, const struct object *o, struct 
         c.is_warning = false;
         if (!unless_deleted(world_find(p->changed->world, c.named))) return;
     }
-    if (c.named.name.n) report_add(p, &c);
+    if (c.named.name.n) findings_add(p, &c);
 }
 
 struct cascade {
@@ -84,14 +84,15 @@ static void losses_add(struct planner *p, struct map *cascades, const struct obj
     record_list_add(&p->deleted, FIELD_VALUE(NULL, report_object(p, k)));
     if (k.kind == kind_pvc || k.kind == kind_pv) losses_check_data(p, o, origin);
     if (runs && !origin)
-        report_add(
+        findings_add(
             p, &(struct consequence){SYMPTOM_PREEMPTED, k,
                                      .text = "is removed, and no built-in controller replaces it"});
-    if (runs && is_direct && !origin->write)
-        report_add(p,
-                   &(struct consequence){SYMPTOM_DELETED, k,
-                                         "is running, and is deleted because the manifests lack it",
-                                         .is_warning = true, .cause = origin});
+    /* Without any manifest, the command that renders them has probably failed. */
+    if (runs && is_direct && origin->stage == STAGE_PRUNED)
+        findings_add(
+            p, &(struct consequence){SYMPTOM_DELETED, k,
+                                     "is running, and is deleted because the manifests lack it",
+                                     .is_warning = p->request->count, .cause = origin});
     if (!origin || is_direct) return;
     struct cascade *c = plan_map_get(cascades, origin->key);
     if (!c) {
@@ -142,7 +143,7 @@ static void losses_check_schema(struct planner *p, struct plan_step *s, const st
         if (was == 200 && is == 404) {
             c.reason = SYMPTOM_REFERENCE;
             c.text = plan_text(p->memory, "is no longer served as %s", t->api_version);
-            report_add(p, &c);
+            findings_add(p, &c);
         }
         if (was == 200 && is == 200)
             difference_each(NULL, mp_read_buf(&before), mp_read_buf(&after), losses_see_field,
@@ -154,7 +155,7 @@ static void losses_check_schema(struct planner *p, struct plan_step *s, const st
                 c.is_warning = true;
             else
                 c.is_warning = false, rest.n = 0;
-        if (paths.len && !c.is_warning) report_add(p, &c);
+        if (paths.len && !c.is_warning) findings_add(p, &c);
     }
 }
 
@@ -175,7 +176,7 @@ void losses_compare(struct planner *p)
     for (size_t i = 0; (c = map_next(&cascades, &i)); buf_free(&c->kinds)) {
         losses_end_kind(p, c);
         c->consequence.text = plan_text(p->memory, "is deleted, and takes along %s", c->kinds.data);
-        report_add(p, &c->consequence);
+        findings_add(p, &c->consequence);
     }
     map_free(&cascades);
     plan_each_step(s, p)

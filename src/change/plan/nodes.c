@@ -76,7 +76,7 @@ static void nodes_list_pods(struct planner *p, const struct workload *w, struct 
     if (ready && ready == w->ready) c.text = "may have no ready pod until its pods are replaced";
     if (c.cause && c.cause->verb == PLAN_LOSE_NODE && c.subject.kind == kind_statefulset)
         c.text = "gets its pods back only when somebody deletes them or the lost Node";
-    if (c.text && c.subject.kind != kind_daemonset) report_add(p, &c);
+    if (c.text && c.subject.kind != kind_daemonset) findings_add(p, &c);
 }
 
 /* Returns whether any pod has left, after which a budget may allow the next one to. */
@@ -100,7 +100,7 @@ static bool nodes_remove_pods(struct planner *p, struct displaced_pod *pods, siz
     return has_progress;
 }
 
-void nodes_carry_out(struct planner *p)
+bool nodes_carry_out(struct planner *p)
 {
     buf_auto struct buf list = BUF_INIT;
     doc_auto struct doc *cordon = RECORD_DOC(FIELD_MAP("spec", FIELD_BOOL("unschedulable", true)));
@@ -116,7 +116,7 @@ void nodes_carry_out(struct planner *p)
         s->outcome = s->verb == PLAN_DRAIN ? "drained" : "lost";
         plan_map_put(p, &p->steps_by_key, s->key, s);
     }
-    if (!has_nodes) return;
+    if (!has_nodes) return false;
     for (const struct workload *w = workloads_count(p, p->changed)->first; w; w = w->next)
         nodes_list_pods(p, w, &list);
     plan_each_step(s, p) {
@@ -130,8 +130,8 @@ void nodes_carry_out(struct planner *p)
                 p, p->changed, s->key,
                 (struct simulation_call){"PATCH", "/status", MERGE_PATCH, doc_root(lost)});
         if (refusal)
-            report_add(p, &(struct consequence){SYMPTOM_REFUSED, s->key, "cannot be cordoned",
-                                                .message = str_of(refusal), .cause = s});
+            findings_add(p, &(struct consequence){SYMPTOM_REFUSED, s->key, "cannot be cordoned",
+                                                  .message = str_of(refusal), .cause = s});
     }
     simulation_settle(p->changed);
     struct displaced_pod *pods = (struct displaced_pod *)list.data;
@@ -139,7 +139,8 @@ void nodes_carry_out(struct planner *p)
     while (count && nodes_remove_pods(p, pods, count)) continue;
     for (size_t i = 0; i < count; i++)
         if (pods[i].refusal)
-            report_add(p, &(struct consequence){SYMPTOM_EVICTION, object_key_of(pods[i].workload),
-                                                "blocks the drain of", pods[i].step->key,
-                                                str_of(pods[i].refusal), .cause = pods[i].step});
+            findings_add(p, &(struct consequence){SYMPTOM_EVICTION, object_key_of(pods[i].workload),
+                                                  "blocks the drain of", pods[i].step->key,
+                                                  str_of(pods[i].refusal), .cause = pods[i].step});
+    return true;
 }

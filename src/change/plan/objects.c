@@ -58,16 +58,31 @@ static void objects_report(struct planner *p, struct symptoms *all)
 {
     for (size_t i = 0; i < all->count; i++) {
         const struct symptom *s = all->items[i];
-        struct consequence c = {s->reason,  timeline_key(s->subject),
-                                s->text,    timeline_key(s->named),
-                                s->message, .is_warning = s->minor};
+        struct consequence c = {s->reason,
+                                timeline_key(s->subject),
+                                s->text,
+                                timeline_key(s->named),
+                                s->message,
+                                .is_warning = s->minor,
+                                .fields = s->fields};
         if (s->named && !s->named->present) {
-            if (!snapshot_knows(p, c.named)) continue;
-            c.is_warning |= unchecked_may_supply(p, c.named.ns, c.named.name);
+            bool is_reported = kind_has_pods(c.subject.kind) && plan_map_get(&p->supplied, c.named);
+            if (is_reported || !snapshot_knows(p, c.named)) continue;
+            const struct plan_step *supplier = supplies_find(p, c.named);
+            if (supplier)
+                plan_note(p, "operators", "%s, which may create %.*s", plan_title(p, supplier->key),
+                          STR_ARGS(c.named.name));
+            c.awaits_program = supplier;
         }
+        if (c.reason == SYMPTOM_REFERENCE && s->named &&
+            !timeline_at(all->window, s->named, PAIR_AFTER))
+            c.missing = plan_title(p, c.named);
+        /* A running pod keeps the addresses that it has read from a ConfigMap. */
+        c.is_latent = c.reason == SYMPTOM_ROUTE && kind_has_pods(c.subject.kind) &&
+                      !steps_find_effective(p, c.subject);
         for (unsigned k = 0; k < s->affected.count; k++)
             consequence_affect(&c, timeline_key(s->affected.items[k]));
-        report_add(p, &c);
+        findings_add(p, &c);
     }
     all->count = 0;
 }
@@ -104,6 +119,7 @@ struct check_scope {
     bool policies;    /* The change touches NetworkPolicies, or the namespaces that they select. */
     bool connections; /* It touches anything by which clients find or reach Services. */
     bool roles;       /* It touches permissions. */
+    bool configs;     /* It touches ConfigMaps. */
     struct buf foreign_bindings;
 };
 
@@ -126,6 +142,7 @@ static struct check_scope objects_scope(struct planner *p, struct symptoms *all)
                                 .policies = steps_change(p, "networkpolicies namespaces", NULL)};
     scope.roles = objects_change(p, reason_rows[SYMPTOM_PERMISSIONS].kinds) ||
                   steps_change(p, "serviceaccounts namespaces", NULL);
+    scope.configs = steps_change(p, "configmaps", NULL);
     bool has_policies = world_count(p->changed->world, kind_networkpolicy);
     scope.connections = scope.policies || objects_change(p, "services") ||
                         (has_policies && steps_change(p, "workloads configmaps", NULL));
@@ -162,23 +179,37 @@ static void objects_check_permissions(const struct check_scope *scope, struct ti
         if (str_eq(bindings[i].from, t->ns)) compare_permissions(all, t, bindings[i].to);
 }
 
+static bool objects_reads_changed(const struct check_scope *scope, struct timeline *t)
+{
+    struct timelines configs = {0};
+    pod_add_configs(scope->all->window, timeline_template(scope->all->window, t, PAIR_AFTER), t->ns,
+                    &configs);
+    for (unsigned i = 0; i < configs.count; i++)
+        if (steps_find_effective(scope->planner, timeline_key(configs.items[i]))) return true;
+    return false;
+}
+
 static void objects_check_workload(const struct check_scope *scope, struct timeline *t)
 {
     struct planner *p = scope->planner;
     const struct object *now = timeline_at(scope->all->window, t, PAIR_AFTER);
-    bool has_ended =
-        t->kind == kind_job && t->first && status_path(t->first->status, "conditions").count;
+    const struct plan_step *s = steps_find_effective(p, timeline_key(t));
+    const struct object *job = t->kind != kind_job ? NULL : s ? now : t->first;
+    bool has_ended = job && status_path(job->status, "conditions").count;
     if (!now || has_ended) return;
-    bool is_changed = steps_find_effective(p, timeline_key(t)), runs = object_wanted_pods(now);
+    bool is_changed = s, runs = object_wanted_pods(now);
     /* The pods of a workload that runs show themselves what they lack, once they are restarted. */
     if (is_changed || p->deleted.count || !runs) compare_links(scope->all, t);
     if (!runs) return;
-    if (is_changed || scope->connections) compare_connections(scope->all, t);
+    bool reads_changed = is_changed || (scope->configs && objects_reads_changed(scope, t));
+    if (reads_changed) compare_addresses(scope->all, t);
+    if (reads_changed || scope->connections) compare_connections(scope->all, t);
     if (is_changed || scope->roles) objects_check_permissions(scope, t);
 }
 
 static void objects_check(const struct check_scope *scope, struct timeline *t)
 {
+    if (steps_find_effective(scope->planner, timeline_key(t))) compare_routes(scope->all, t);
     if (t->kind == kind_service) {
         objects_check_service(scope, t);
         return;
@@ -190,10 +221,20 @@ static void objects_check(const struct check_scope *scope, struct timeline *t)
         compare_links(scope->all, t);
 }
 
+static bool objects_serves(void *planner, struct str group, struct str resource)
+{
+    const struct plan_source *source = ((struct planner *)planner)->source;
+    for (const struct api_type *t = source->types; t < source->types + source->type_count; t++)
+        if ((str_is(group, "*") || str_is(group, t->group)) &&
+            (str_is(resource, "*") || str_is(resource, t->resource)))
+            return true;
+    return false;
+}
+
 int objects_compare(struct planner *p)
 {
     struct window w;
-    struct symptoms all = {.window = &w};
+    struct symptoms all = {.window = &w, .serves = objects_serves, .ctx = p};
     struct check_scope scope = objects_scope(p, &all);
     /* A client in any namespace may have the name of a Service in a ConfigMap. */
     if (scope.connections) snapshot_want(p, plan_type(p, kind_configmap->key), NULL, STR(""), NULL);

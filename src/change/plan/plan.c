@@ -99,11 +99,10 @@ static int plan_compare(struct planner *p)
         return error_set(p->err, E_IO, "there are no file descriptors left");
     plan_each_step(s, p)
         if (s->verb < PLAN_DRAIN) writes_carry_out(p, s);
-    simulation_settle(p->changed);
-    nodes_carry_out(p);
-    const struct census *before = workloads_count(p, p->unchanged),
-                        *after = workloads_count(p, p->changed);
+    const struct census *after = supplies_settle(p), *before = workloads_count(p, p->unchanged);
+    if (nodes_carry_out(p)) after = workloads_count(p, p->changed);
     workloads_compare(p, before, after);
+    storage_compare(p, before);
     losses_compare(p);
     int rc = objects_compare(p);
     if (rc) return rc;
@@ -129,15 +128,18 @@ int plan_run(struct plan_source *source, const struct plan_request *request, str
         map_put(&p.types, t->key, strlen(t->key), t);
         map_put(&p.types, name, strlen(name), t);
     }
-    int rc = steps_read(&p);
-    if (!rc) rc = scope_read(&p);
-    if (!rc) rc = plan_compare(&p);
+    int rc = 0;
+    if (request->helm.failure)
+        release_report_failure(&p);
+    else if (!(rc = steps_read(&p)) && !(rc = scope_read(&p)))
+        rc = plan_compare(&p);
     if (!rc) report_write(&p, report);
     simulation_free(p.changed);
     simulation_free(p.unchanged);
     world_free(p.snapshot);
-    struct map *maps[] = {&p.steps_by_key, &p.types,    &p.focus,  &p.asked, &p.known,
-                          &p.mutated,      &p.findings, &p.harmed, &p.notes};
+    struct map *maps[] = {&p.steps_by_key, &p.types,   &p.focus,    &p.asked,
+                          &p.known,        &p.mutated, &p.findings, &p.harmed,
+                          &p.notes,        &p.failing, &p.supplied, &p.sharing};
     for (size_t i = 0; i < sizeof maps / sizeof(struct map *); i++) map_free(maps[i]);
     buf_free(&p.wanted);
     buf_free(&p.newer_fields);

@@ -1,14 +1,18 @@
 /* The state of one plan, which the files of this directory share. They work in this order:
  *
- *   steps.c       turns the request into steps, including those of pruning and of a Helm upgrade
+ *   steps.c       turns the request into steps, and release.c arranges those of a Helm release
  *   scope.c       decides what to read
  *   snapshot.c    holds what was read, and fills in what could not be
  *   writes.c      carries out the steps in the changed fork, and nodes.c those that concern nodes
- *   workloads.c   compares the pods of the two forks, objects.c and endpoints.c the rest, and losses.c what is gone
+ *   dropped.c     finds what the server has not stored of a manifest
+ *   supplies.c    assumes the objects that the change's own programs may create
+ *   workloads.c   compares the pods of the two forks, storage.c their volumes, objects.c and endpoints.c the rest,
+ *                 and losses.c what is gone
  *   latent.c      evicts, recreates and rolls out pods in both forks
  *   unchecked.c   names the programs that would have acted
  *   causes.c      finds the step behind a consequence, and the field among those that fields.c has listed
- *   report.c      collects and sorts the results */
+ *   findings.c    collects the consequences, groups them and applies what accepted.c has read
+ *   report.c      writes the results */
 #pragma once
 
 #include "actors/controllers/common/object_body.h"
@@ -46,19 +50,45 @@ struct changed_field {
     struct changed_field *next;
 };
 
+/* The steps run in this order. Without a Helm release, there are only the first, the applied and the pruned ones. */
+enum plan_stage {
+    STAGE_FIRST,
+    STAGE_DEFINITIONS,
+    STAGE_NAMESPACE,
+    STAGE_PRE_HOOKS,
+    STAGE_PRE_CLEANUP,
+    STAGE_APPLIED,
+    STAGE_PRUNED,
+    STAGE_POST_HOOKS,
+    STAGE_POST_CLEANUP,
+};
+
 struct plan_step {
     enum plan_verb verb;
-    const struct plan_write *write; /* It is NULL for an object that is pruned. */
+    enum plan_stage stage;
+    const struct plan_write *write; /* It is NULL if no manifest asks for the step. */
     struct api_type type;           /* Its key is NULL if the cluster does not serve the kind. */
     bool has_new_type;              /* Another step defines the kind. */
     struct object_key key;
     struct mp manifest;
+    struct mp
+        previous; /* The manifest in the deployed revision of the release, if that is known. */
     const char *outcome; /* A word such as "created" or "refused", or NULL if nothing changes. */
     bool has_effect;
+    bool has_run; /* The step's program is among those of supplies.c. */
     struct changed_field *fields;
     struct plan_step *next;
 };
 #define plan_each_step(s, p) for (struct plan_step *s = (p)->steps; s; s = s->next)
+
+static inline bool step_is_hook(const struct plan_step *s)
+{
+    return s->stage == STAGE_PRE_HOOKS || s->stage == STAGE_POST_HOOKS;
+}
+static inline bool step_is_cleanup(const struct plan_step *s)
+{
+    return s->stage == STAGE_PRE_CLEANUP || s->stage == STAGE_POST_CLEANUP;
+}
 
 enum plan_phase { PHASE_NOW, PHASE_RESTART, PHASE_ROLLOUT, PHASE_DRAIN };
 
@@ -76,17 +106,20 @@ struct planner {
     struct buf newer_fields; /* The names of the unknown fields that the cluster's objects have. */
     struct world *snapshot;
     struct simulation *unchanged, *changed;
-    bool is_upgrade;  /* The Helm release exists. */
-    bool is_changing; /* The forks have come to rest, and the steps have begun. */
+    bool is_upgrade;     /* The Helm release exists. */
+    bool is_server_side; /* Helm applies the release on the server. */
+    bool is_changing;    /* The forks have come to rest, and the steps have begun. */
     enum plan_phase phase;
-    struct map mutated; /* The namespaces in which a webhook would have changed a pod. */
+    struct map mutated;       /* The namespaces in which a webhook would have changed a pod. */
+    struct program *programs; /* The workloads of the change that have started. */
+    struct map supplied;      /* The missing objects that are assumed to be created. */
+    struct map sharing;       /* The workloads whose pods share a volume even without the change. */
     struct map findings, harmed, notes;
+    struct map failing; /* The findings of pods and endpoints, from which others can follow. */
     bool omitted_harm, omitted_warnings;
     struct record_list deleted;
 };
 
-char *plan_text(struct arena *memory, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
 /* These functions return a value or an object that lives as long as the plan. */
 struct mp plan_keep(struct planner *p, struct record_field value);
 struct object *plan_hold(struct planner *p, struct object *o);
@@ -100,6 +133,9 @@ const char *plan_kind_name(struct planner *p, const struct kind *kind);
 /* Returns a name such as "Deployment shop/web". */
 const char *plan_title(struct planner *p, struct object_key k);
 
+struct plan_step *steps_add(struct planner *p, struct plan_step step);
+/* Returns the step for a write, with its type and key. */
+struct plan_step steps_make(struct planner *p, const struct plan_write *w);
 MUST_CHECK int steps_read(struct planner *p);
 MUST_CHECK int steps_expand(struct planner *p);
 /* Returns the step that has changed or deleted the object, or NULL. */
@@ -108,7 +144,19 @@ struct plan_step *steps_find_effective(struct planner *p, struct object_key k);
  * cluster. With a NULL `ns`, all namespaces count. */
 bool steps_change(struct planner *p, const char *kinds, istr ns);
 bool steps_may_prune(struct planner *p, const struct api_type *t);
-bool steps_release_owns(struct planner *p, struct mp object);
+bool release_owns(struct planner *p, struct mp object);
+/* Returns the write with a name if it is a hook that has only a prefix for one, and without a manifest if it is a hook
+ * that neither an installation nor an upgrade runs. */
+struct plan_write release_name_hook(struct planner *p, const struct plan_write *w);
+/* Adds the steps that delete what only the deployed revision has, if its manifests are known. */
+void release_add_previous(struct planner *p);
+/* Puts the steps into Helm's order, and adds those for the namespace, for pruning and for the deletion of hooks. */
+MUST_CHECK int release_arrange(struct planner *p);
+/* Returns whether Helm would send the step's object at all. */
+bool release_admits(struct planner *p, struct plan_step *s);
+/* Waits for a hook as Helm does, and reports it if it cannot run. */
+void release_await(struct planner *p, const struct plan_step *s);
+void release_report_failure(struct planner *p);
 
 MUST_CHECK int scope_read(struct planner *p);
 
@@ -128,7 +176,8 @@ int writes_send(struct simulation *fork, const char *api_version, struct object_
 /* Sends such a request for a built-in kind. Returns why it is refused, or NULL, also if it is moot. */
 const char *writes_try(struct planner *p, struct simulation *fork, struct object_key k,
                        struct simulation_call call);
-void nodes_carry_out(struct planner *p);
+/* Returns whether any step concerns a node. */
+bool nodes_carry_out(struct planner *p);
 /* Returns the reason why the eviction is refused, or NULL. */
 const char *nodes_evict(struct planner *p, struct simulation *fork, const struct object *pod,
                         bool is_dry);
@@ -151,8 +200,21 @@ struct census {
     struct map by_key;
 };
 const struct census *workloads_count(struct planner *p, struct simulation *fork);
+static inline bool workloads_run_once(const struct kind *kind)
+{
+    return kind == kind_job || kind == kind_cronjob;
+}
 struct object *workloads_topmost(struct world *w, struct object *o);
 void workloads_compare(struct planner *p, const struct census *before, const struct census *after);
+/* `before` is NULL for a new workload. */
+void workloads_compare_one(struct planner *p, const struct workload *before,
+                           const struct workload *after);
+void storage_compare(struct planner *p, const struct census *before);
+/* These functions decide `awaits_volume` of simulation.h for the two forks. */
+bool storage_awaits_before(void *planner, const struct object *pod, const struct object *holder,
+                           const struct object *volume);
+bool storage_awaits_after(void *planner, const struct object *pod, const struct object *holder,
+                          const struct object *volume);
 MUST_CHECK int objects_compare(struct planner *p);
 void endpoints_compare(struct planner *p, struct symptoms *all, struct timeline *t);
 void losses_compare(struct planner *p);
@@ -160,8 +222,17 @@ void latent_provoke(struct planner *p, const struct census *before, const struct
 
 void unchecked_note_webhooks(void *planner, struct review *r, const struct object *configuration);
 void unchecked_note_programs(struct planner *p);
-/* Returns whether a custom resource among the manifests may make its operator create the missing object. */
-bool unchecked_may_supply(struct planner *p, istr ns, struct str name);
+/* Lets the changed fork come to rest, assuming the objects that its programs may create. Returns its workloads. */
+const struct census *supplies_settle(struct planner *p);
+/* Reports the workloads that need an assumed object. */
+void supplies_report(struct planner *p);
+/* Returns the step whose program or operator may create the missing object, or NULL. */
+const struct plan_step *supplies_find(struct planner *p, struct object_key k);
+/* Returns whether a pod in the changed fork may count on any key of a ConfigMap or Secret. `o` is NULL if the object is
+ * missing. */
+bool supplies_assume(struct planner *p, struct object_key k, const struct object *o);
+/* Returns whether a program of the change that has already started may do this to objects of the kind. */
+bool supplies_may(struct planner *p, const char *verb, struct object_key k);
 
 struct consequence {
     enum symptom_reason reason;
@@ -170,20 +241,38 @@ struct consequence {
     struct object_key named;
     struct str message;
     bool is_warning;
+    bool is_of_pods; /* The subject lacks working pods. Later phases do not report that again. */
+    bool
+        awaits_program; /* It is a warning, as is all that follows from it, because a program may resolve it. */
+    bool is_latent;      /* It shows only when the subject's pods are replaced. */
+    const char *missing; /* What several consequences may lack, if their messages do not name it. */
     struct object_key affected[TIMELINES_MAX];
     unsigned affected_count;
-    struct plan_step *cause; /* The cause and its field are set if they are known for certain. */
+    /* The cause and its field are set if they are known. They count as certain unless `is_inferred` is set. */
+    struct plan_step *cause;
     const char *field;
+    bool is_inferred;
+    const char *fields; /* These take the place of the reason's fields, unless this is NULL. */
 };
 static inline void consequence_affect(struct consequence *c, struct object_key k)
 {
     if (c->affected_count < TIMELINES_MAX) c->affected[c->affected_count++] = k;
 }
 void fields_list(struct planner *p, struct plan_step *s, struct mp before, struct mp after);
+/* Reports what the manifest has, but the object that the server has stored for it lacks. */
+void dropped_check(struct planner *p, struct plan_step *s, struct mp manifest, struct mp stored);
+/* Sets the cause if a pod waits for a volume because of a field of a claim or of its workload. */
+void storage_find_cause(struct planner *p, const struct object *pod, struct consequence *c);
 /* Fills in the cause, and returns whether it is certain. */
 bool causes_find(struct planner *p, struct consequence *c);
-void report_add(struct planner *p, struct consequence *c);
+void findings_add(struct planner *p, struct consequence *c);
 /* Turns the harm that a workload suffers at once into a warning. */
-void report_excuse(struct planner *p, struct object_key subject);
+void findings_excuse(struct planner *p, struct object_key subject);
+/* Returns whether the team has accepted that the object is missing. */
+bool findings_accept_missing(struct planner *p, struct object_key k);
+/* Returns the members of the report that concern consequences. */
+struct mp findings_finish(struct planner *p);
+/* Returns the description of the consequence's cause, which has been found. */
+struct mp report_cause(struct planner *p, const struct consequence *c, bool is_certain);
 struct mp report_object(struct planner *p, struct object_key k);
 void report_write(struct planner *p, struct buf *out);

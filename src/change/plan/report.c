@@ -1,8 +1,8 @@
-/* Collects the consequences and what was not checked, and writes the report. */
+/* Collects what was not checked, and writes the report. */
 #include "change/plan/planner.h"
 
 /* Finding a line parses its document, so a huge List gets lines only for the first LINES_MIN findings. */
-enum { FINDINGS_MAX = 200, LINES_MIN = 10, LOCATED_BYTES_MAX = 1 << 20 };
+enum { LINES_MIN = 10, LOCATED_BYTES_MAX = 1 << 20 };
 
 static const struct {
     const char *topic, *text;
@@ -24,15 +24,6 @@ static const struct {
     {.topic = "unreadable", .text = "Objects that could not be read"},
     {.topic = "unreadable elsewhere", .text = "Objects that could not be read in other namespaces"},
     {.topic = "limits", .text = "Also"},
-};
-
-struct finding {
-    struct object_key subject;
-    bool is_warning;
-    enum plan_phase phase;
-    int gravity;
-    const char *text;
-    struct mp details;
 };
 
 void plan_note(struct planner *p, const char *topic, const char *format, ...)
@@ -68,86 +59,34 @@ const char *plan_title(struct planner *p, struct object_key k)
                      k.ns ? "/" : "", STR_ARGS(k.name));
 }
 
-static struct mp report_cause(struct planner *p, struct consequence *c)
+/* Returns the file that the user edits to change the cause, or NULL. */
+static const char *report_locate(struct planner *p, const struct consequence *c, size_t *line)
 {
-    /* Endpoints that are lost with their pods have the cause of those, and so has a route that leads to them. */
-    const struct finding *earlier =
-        plan_map_get(&p->harmed, c->affected_count ? c->affected[0] : c->named);
-    if (earlier && text_has(str_of(c->text), "endpoint|endpoints") &&
-        !str_ends(str_of(earlier->text), "is refused"))
-        return mp_get(earlier->details, "cause");
-    bool is_certain = causes_find(p, c);
-    if (!c->cause) return (struct mp){0};
     const struct plan_write *w = c->cause->write;
-    const struct yaml_place place = w ? w->place : (struct yaml_place){0};
-    struct str comment = text_after(place.text, "# Source: "), template = {0};
-    bool has_line =
-        place.file && (place.text.n < LOCATED_BYTES_MAX || p->findings.count < LINES_MIN);
-    if (comment.n && p->request->release) text_next_word(&comment, "/._-", &template);
-    return plan_keep(
-        p, RECORD(FIELD_VALUE("object", report_object(p, c->cause->key)),
-                  OMIT_EMPTY(FIELD_TEXT("action", c->cause->outcome)),
-                  OMIT_EMPTY(FIELD_TEXT("field", c->field)),
-                  OMIT_EMPTY(FIELD_TEXT("file", place.file)),
-                  FIELD_IF(has_line, FIELD_UINT("line", yaml_place_line(&place, str_of(c->field)))),
-                  OMIT_EMPTY(FIELD_TEXT("template", template)),
-                  FIELD_IF(w, FIELD_UINT("write", w - p->request->writes)),
-                  FIELD_BOOL("certain", is_certain)));
+    struct plan_locator *locator = p->request->locator;
+    struct mp value = {0};
+    for (const struct changed_field *f = c->cause->fields; f && c->field; f = f->next)
+        if (!strcmp(f->path, c->field)) value = f->after;
+    const char *file = locator ? locator->find(locator, w, str_of(c->field), value, line) : NULL;
+    if (file || !w || !w->place.file) return file;
+    if (w->place.text.n < LOCATED_BYTES_MAX || p->findings.count < LINES_MIN)
+        *line = yaml_place_line(&w->place, str_of(c->field));
+    return w->place.file;
 }
 
-void report_add(struct planner *p, struct consequence *c)
+struct mp report_cause(struct planner *p, const struct consequence *c, bool is_certain)
 {
-    static const char *const phases[] = {"now", "restart", "rollout", "drain"};
-    record_list_auto struct record_list affected = {0};
-    const char *text =
-        plan_text(p->memory, "%s %s%s%s", plan_title(p, c->subject), c->text,
-                  c->named.kind ? " " : "", c->named.kind ? plan_title(p, c->named) : "");
-    /* The pods of a workload go on failing in the later phases, but are reported once. */
-    bool is_of_pods = !c->cause && reason_has(c->reason, TRAIT_PODS);
-    struct object_key key = is_of_pods ? c->subject : (struct object_key){.name = str_of(text)};
-    const struct finding *known = plan_map_get(&p->findings, key);
-    if (known && (c->is_warning || !known->is_warning)) return;
-    /* Warnings must leave room for harm. */
-    if (!known && p->findings.count >= (c->is_warning ? FINDINGS_MAX / 2 : FINDINGS_MAX)) {
-        *(c->is_warning ? &p->omitted_warnings : &p->omitted_harm) = true;
-        return;
-    }
-    struct finding *f = arena_new_of(p->memory, struct finding);
-    *f = (struct finding){
-        {c->subject.kind, c->subject.ns, str_of(arena_text(p->memory, c->subject.name))},
-        c->is_warning,
-        p->phase,
-        reason_rows[c->reason].gravity,
-        .text = text};
-    if (c->named.kind) record_list_add(&affected, FIELD_VALUE(NULL, report_object(p, c->named)));
-    for (unsigned i = 0; i < c->affected_count; i++)
-        record_list_add(&affected, FIELD_VALUE(NULL, report_object(p, c->affected[i])));
-    f->details = plan_keep(
-        p, RECORD(FIELD_TEXT("reason", reason_rows[c->reason].word),
-                  FIELD_TEXT("when", phases[p->phase]),
-                  FIELD_VALUE("object", report_object(p, c->subject)), FIELD_TEXT("text", text),
-                  OMIT_EMPTY(FIELD_TEXT("message", c->message)), FIELD_LIST("affected", &affected),
-                  OMIT_EMPTY(FIELD_VALUE("cause", report_cause(p, c)))));
-    plan_map_put(p, &p->findings, key, f);
-    if (!f->is_warning) plan_map_put(p, &p->harmed, f->subject, f);
-}
-
-void report_excuse(struct planner *p, struct object_key subject)
-{
-    struct finding *f = plan_map_get(&p->findings, subject);
-    if (f) f->is_warning = true;
-    if (f)
-        plan_note(p, "limits",
-                  "whether a webhook gets the pods of %s admitted, as it must have done before",
-                  plan_title(p, subject));
-}
-
-static int report_worst_first(const void *left, const void *right)
-{
-    const struct finding *a = *(struct finding *const *)left, *b = *(struct finding *const *)right;
-    if (a->is_warning != b->is_warning) return a->is_warning - b->is_warning;
-    if (a->phase != b->phase) return (int)a->phase - (int)b->phase;
-    return a->gravity != b->gravity ? b->gravity - a->gravity : strcmp(a->text, b->text);
+    const struct plan_write *w = c->cause->write;
+    size_t line = 0;
+    const char *file = report_locate(p, c, &line);
+    return plan_keep(p, RECORD(FIELD_VALUE("object", report_object(p, c->cause->key)),
+                               OMIT_EMPTY(FIELD_TEXT("action", c->cause->outcome)),
+                               OMIT_EMPTY(FIELD_TEXT("field", c->field)),
+                               OMIT_EMPTY(FIELD_TEXT("file", file)),
+                               OMIT_EMPTY(FIELD_UINT("line", line)),
+                               FIELD_IF(w, OMIT_EMPTY(FIELD_TEXT("template", w->template))),
+                               FIELD_IF(w, FIELD_UINT("write", w - p->request->writes)),
+                               FIELD_BOOL("certain", is_certain)));
 }
 
 static int report_by_text(const void *left, const void *right)
@@ -155,19 +94,11 @@ static int report_by_text(const void *left, const void *right)
     return strcmp(*(char *const *)left, *(char *const *)right);
 }
 
-/* Returns the values of the map as a NULL-terminated array. */
-static void **report_sort(struct planner *p, const struct map *m,
-                          int (*order)(const void *, const void *))
-{
-    void **values = arena_alloc(p->memory, (m->count + 1) * sizeof(void *));
-    for (size_t i = 0, n = 0; (values[n] = map_next(m, &i));) n++;
-    qsort(values, m->count, sizeof(void *), order);
-    return values;
-}
-
 static void report_list_notes(struct planner *p, struct record_list *out)
 {
-    void **notes = report_sort(p, &p->notes, report_by_text);
+    void **notes = arena_array(p->memory, void *, p->notes.count + 1);
+    for (size_t i = 0, n = 0; (notes[n] = map_next(&p->notes, &i));) n++;
+    qsort(notes, p->notes.count, sizeof(void *), report_by_text);
     for (size_t i = 0; i < COUNT_OF(topics); i++) {
         record_list_auto struct record_list names = {0};
         for (void **note = notes; *note; note++) {
@@ -184,27 +115,15 @@ static void report_list_notes(struct planner *p, struct record_list *out)
 
 void report_write(struct planner *p, struct buf *out)
 {
-    record_list_auto struct record_list consequences = {0}, changes = {0}, unchecked = {0};
-    unsigned harm = 0;
-    for (void **i = report_sort(p, &p->findings, report_worst_first); *i; i++) {
-        struct finding *f = *i;
-        const struct finding *worse = plan_map_get(&p->harmed, f->subject);
-        if (f->is_warning && worse && !worse->is_warning) continue;
-        harm += !f->is_warning;
-        record_list_add(&consequences,
-                        RECORD(FIELD_TEXT("severity", f->is_warning ? "warning" : "harm"),
-                               FIELD_ITEMS_OF(f->details)));
-    }
+    record_list_auto struct record_list changes = {0}, unchecked = {0};
     plan_each_step(s, p)
-        if (s->verb != PLAN_LOSE_ZONE)
+        if (s->verb != PLAN_LOSE_ZONE && !step_is_cleanup(s))
             record_list_add(&changes,
                             RECORD(FIELD_TEXT("action", s->outcome ? s->outcome : "unchanged"),
                                    FIELD_VALUE("object", report_object(p, s->key))));
     report_list_notes(p, &unchecked);
-    record_write(
-        out, RECORD(FIELD_TEXT("kind", "Plan"), FIELD_UINT("harm", harm),
-                    FIELD_UINT("warnings", consequences.count - harm),
-                    OMIT_EMPTY(FIELD_BOOL("truncated", p->omitted_harm || p->omitted_warnings)),
-                    FIELD_LIST("consequences", &consequences), FIELD_LIST("notChecked", &unchecked),
-                    FIELD_LIST("changes", &changes), FIELD_LIST("deleted", &p->deleted)));
+    record_write(out, RECORD(FIELD_TEXT("kind", "Plan"), FIELD_ITEMS_OF(findings_finish(p)),
+                             FIELD_LIST("notChecked", &unchecked), FIELD_LIST("changes", &changes),
+                             FIELD_LIST("deleted", &p->deleted),
+                             OMIT_EMPTY(FIELD_TEXT("firstFile", p->request->first_file))));
 }

@@ -36,13 +36,15 @@ static void scope_want_basics(struct planner *p)
         if (!kind) continue;
         if (kind_has(kind, KIND_NEEDED_BY_PLANS) && !kind_has(kind, KIND_CONFIG))
             scope_want_all(p, t, NULL);
-        else if (p->request->release)
+        else if (p->request->release && !p->request->helm.was_asked)
             snapshot_want(p, t, NULL, STR(""), "app.kubernetes.io/managed-by=Helm");
         else if (steps_may_prune(p, t))
             scope_want_in_focus(p, t);
     }
     scope_want_in_focus(p, plan_type(p, "configmaps"));
     scope_want_in_focus(p, plan_type(p, "secrets"));
+    if (p->request->release)
+        snapshot_want(p, plan_type(p, "namespaces"), NULL, str_of(p->request->ns), NULL);
 }
 
 static void scope_want_parameters(struct planner *p, struct mp policy)
@@ -59,7 +61,7 @@ static void scope_want_related(struct planner *p)
         if (s->key.kind == kind_crd)
             scope_want_all(p, map_get(&p->types, s->key.name.p, s->key.name.n), NULL);
         /* An object of any kind may depend on a deleted one. */
-        if (s->verb == PLAN_DELETE &&
+        if (s->verb == PLAN_DELETE && !step_is_cleanup(s) &&
             (s->key.ns || s->key.kind == kind_namespace || s->key.kind == kind_crd ||
              (s->key.kind && s->key.kind->custom)))
             scope_each_type(t, p)

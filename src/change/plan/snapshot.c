@@ -378,6 +378,13 @@ static bool snapshot_knows_keys(void *planner, const struct kind *kind, istr ns,
            !mp_is(object_field(o, "type"), "kubernetes.io/service-account-token");
 }
 
+static bool snapshot_knows_keys_after(void *planner, const struct kind *kind, istr ns,
+                                      struct str name, const struct object *o)
+{
+    return snapshot_knows_keys(planner, kind, ns, name, o) &&
+           !supplies_assume(planner, (struct object_key){kind, ns, name}, o);
+}
+
 /* Without a ServiceCIDR, the ranges are guessed from the Service that has the most addresses. */
 static void snapshot_find_service_ranges(struct planner *p, struct dry_run_options *out)
 {
@@ -405,7 +412,8 @@ struct simulation *snapshot_fork(struct planner *p, bool is_changed)
         .leader = {.needs_accounts = true,
                    .skips = is_changed ? unchecked_note_webhooks : NULL,
                    .ctx = p},
-        .knows = snapshot_knows_keys,
+        .knows = is_changed ? snapshot_knows_keys_after : snapshot_knows_keys,
+        .awaits_volume = is_changed ? storage_awaits_after : storage_awaits_before,
         .events_max = p->request->events_max ? p->request->events_max : FORK_EVENTS_MAX,
         .left = p->request->left,
         .end_ms = p->request->end_ms};

@@ -23,6 +23,7 @@ struct plan_source {
     struct api_type
         *types; /* All served versions, with the preferred one of each resource first. */
     size_t type_count;
+    const char *version; /* The Kubernetes version of a live cluster, or NULL. */
     bool is_newer;     /* The cluster may have fields and values that this program does not know. */
     bool hides_values; /* The values of Secrets are not real, or must not influence the report. */
     int64_t time_ms;

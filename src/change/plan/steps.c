@@ -1,13 +1,12 @@
-/* Turns a request into steps, by the rules of kubectl and Helm. */
+/* Turns a request into steps, by the rules of kubectl. */
 #include "change/plan/planner.h"
 
-#include "change/steps/restore_plan.h"
 #include "kube/manifest/release_marks.h"
 #include "kube/patch/three_way_patch.h"
 #include "kube/selector/selector.h"
 #include "proto/schema/kind_info.h"
 
-static void steps_add(struct planner *p, struct plan_step step)
+struct plan_step *steps_add(struct planner *p, struct plan_step step)
 {
     struct plan_step *s = *p->steps_end = arena_new_of(p->memory, struct plan_step);
     *s = step;
@@ -15,6 +14,7 @@ static void steps_add(struct planner *p, struct plan_step step)
     if (s->verb != PLAN_LOSE_ZONE) plan_map_put(p, &p->steps_by_key, s->key, s);
     istr ns = s->key.kind == kind_namespace ? istr_get(s->key.name) : s->key.ns;
     if (ns) map_put(&p->focus, ns, strlen(ns), (void *)ns);
+    return s;
 }
 
 struct plan_step *steps_find_effective(struct planner *p, struct object_key k)
@@ -67,54 +67,46 @@ static void steps_find_type(struct planner *p, struct plan_step *s)
         s->key.ns = ns.n ? istr_get(ns) : istr_of(p->request->ns);
 }
 
-/* Helm sorts by kind, much as a restore does, and runs its hooks before and after. */
-static int steps_in_helm_order(const void *left, const void *right)
+struct plan_step steps_make(struct planner *p, const struct plan_write *w)
 {
-    const struct plan_step *sides[] = {left, right};
-    int ranks[2];
-    for (int i = 0; i < 2; i++) {
-        struct str hook = release_helm_hook(sides[i]->manifest);
-        ranks[i] = (sides[i]->type.key ? (int)restore_rank(&sides[i]->type) : 0) +
-                   (!hook.n                  ? 0
-                    : text_has(hook, "pre-") ? -100
-                                             : 100);
-    }
-    return ranks[0] != ranks[1] ? ranks[0] - ranks[1] : sides[0]->write < sides[1]->write ? -1 : 1;
+    struct plan_step s = {w->verb, w->verb == PLAN_APPLY ? STAGE_APPLIED : STAGE_FIRST, w,
+                          .manifest = w->manifest,
+                          .key.name = value_str(w->manifest, "metadata.name")};
+    steps_find_type(p, &s);
+    return s;
+}
+
+static int steps_check_name(struct planner *p, const struct plan_write *w)
+{
+    struct str name = value_str(w->manifest, "metadata.name");
+    if (name.n && name.n <= ACTOR_NAME_MAX && !text_has(name, "/") &&
+        !text_has(value_str(w->manifest, "metadata.namespace"), "/"))
+        return 0;
+    return error_set(p->err, E_INVALID,
+                     "%s:%zu: a manifest needs a metadata.name of at most %d characters, and no "
+                     "'/' in it or in its namespace",
+                     str_not_null(w->place.file), yaml_place_line(&w->place, STR("metadata")),
+                     ACTOR_NAME_MAX);
 }
 
 int steps_read(struct planner *p)
 {
     const struct plan_request *r = p->request;
-    struct plan_step *steps = arena_array(p->memory, struct plan_step, r->count + 1);
     struct selector *selector = NULL;
-    size_t count = 0;
     int rc = r->selector ? selector_parse(str_of(r->selector), &selector, p->err) : 0;
     selector_free(selector);
     if (rc) return error_wrap(p->err, rc, "--selector");
     for (const struct plan_write *w = r->writes; w < r->writes + r->count; w++) {
-        struct plan_step s = {w->verb, w, .manifest = w->manifest,
-                              .key.name = value_str(w->manifest, "metadata.name")};
-        struct str hook =
-            r->release && w->verb == PLAN_APPLY ? release_helm_hook(w->manifest) : STR("");
-        if ((hook.n && !text_has(hook, "-upgrade|-install")) ||
-            (w->verb == PLAN_APPLY && !steps_select(p, w->manifest)))
+        struct plan_write named = r->release ? release_name_hook(p, w) : *w;
+        if (w->verb == PLAN_APPLY && (!named.manifest.type || !steps_select(p, w->manifest)))
             continue;
-        if (!s.key.name.n || s.key.name.n > ACTOR_NAME_MAX || text_has(s.key.name, "/") ||
-            text_has(value_str(w->manifest, "metadata.namespace"), "/"))
-            return error_set(p->err, E_INVALID,
-                             "%s:%zu: a manifest needs a metadata.name of at most %d characters, "
-                             "and no '/' in it or in its namespace",
-                             str_not_null(w->place.file),
-                             yaml_place_line(&w->place, STR("metadata")), ACTOR_NAME_MAX);
-        if (hook.n) s.verb = PLAN_RECREATE;
-        steps_find_type(p, &s);
-        steps[count++] = s;
+        if ((rc = steps_check_name(p, &named))) return rc;
+        steps_add(p, steps_make(p, &named))->write = w;
     }
-    if (r->release) qsort(steps, count, sizeof *steps, steps_in_helm_order);
-    for (size_t i = 0; i < count; i++) steps_add(p, steps[i]);
-    return count ? 0
-                 : error_set(p->err, E_INVALID, "no manifest is left to plan%s",
-                             r->selector ? ": check --selector" : "");
+    if (r->release) release_add_previous(p);
+    return p->steps || r->release ? 0
+                                  : error_set(p->err, E_INVALID, "no manifest is left to plan%s",
+                                              r->selector ? ": check --selector" : "");
 }
 
 /* --- the steps that depend on the cluster --- */
@@ -135,22 +127,11 @@ bool steps_may_prune(struct planner *p, const struct api_type *t)
     return *allowed;
 }
 
-bool steps_release_owns(struct planner *p, struct mp object)
-{
-    struct release_owner owner = release_helm_owner(object);
-    return str_is(owner.name, p->request->release) && str_is(owner.ns, p->request->ns);
-}
-
-/* Controllers copy Helm's annotations to the objects that they own, which are no part of the release. */
 static bool steps_prune(struct planner *p, const struct object *o)
 {
     struct mp body = object_root(o);
-    if (o->deleted_s || plan_map_get(&p->steps_by_key, object_key_of(o))) return false;
-    if (p->request->release)
-        return steps_release_owns(p, body) && !mp_path(body, "metadata.ownerReferences").count &&
-               !release_is_hook(body) &&
-               !str_is(release_annotation(body, "helm.sh/resource-policy"), "keep");
-    return release_annotation(body, LAST_APPLIED_ANNOTATION).n && steps_select(p, body) &&
+    return !o->deleted_s && !plan_map_get(&p->steps_by_key, object_key_of(o)) &&
+           release_annotation(body, LAST_APPLIED_ANNOTATION).n && steps_select(p, body) &&
            (!o->id->ns || map_get(&p->focus, o->id->ns, strlen(o->id->ns)));
 }
 
@@ -160,7 +141,7 @@ static int steps_expand_zone(struct planner *p, const struct plan_step *zone)
     world_each(a, p->snapshot, kind_node, NULL)
         if (str_eq(mp_str(mp_get(object_labels(a->object), "topology.kubernetes.io/zone")),
                    zone->key.name))
-            steps_add(p, (struct plan_step){PLAN_LOSE_NODE, zone->write, zone->type,
+            steps_add(p, (struct plan_step){PLAN_LOSE_NODE, STAGE_FIRST, zone->write, zone->type,
                                             .key = object_key_of(a->object)});
     return *first ? 0
                   : error_set(p->err, E_NOTFOUND,
@@ -170,45 +151,32 @@ static int steps_expand_zone(struct planner *p, const struct plan_step *zone)
 
 int steps_expand(struct planner *p)
 {
-    bool is_installed = false;
+
     plan_each_step(s, p) {
         const struct object *o = world_find(p->snapshot, s->key);
-        is_installed |= p->request->release && steps_release_owns(p, object_root(o));
+
         if (s->verb >= PLAN_DRAIN && !(snapshot_knows(p, (struct object_key){.kind = kind_node}) &&
                                        snapshot_knows(p, (struct object_key){.kind = kind_pod})))
             return error_set(
                 p->err, E_DENIED,
                 "a plan for nodes needs the permission to list nodes, and pods in all namespaces");
         if (s->verb == PLAN_LOSE_ZONE && steps_expand_zone(p, s)) return E_NOTFOUND;
-        if (!o && s->key.kind && s->verb >= PLAN_DELETE && s->verb != PLAN_LOSE_ZONE &&
+        if (!o && s->write && s->key.kind && s->verb >= PLAN_DELETE && s->verb != PLAN_LOSE_ZONE &&
             snapshot_knows(p, s->key))
             return error_set(p->err, E_NOTFOUND, "%s does not exist: check its name and namespace",
                              plan_title(p, s->key));
     }
+    if (p->request->release) return release_arrange(p);
     /* Namespaces come last, because their steps add to the focus, which limits the pruning. */
     for (int are_namespaces = 0; are_namespaces < 2; are_namespaces++)
         world_each_kind(kind, p->snapshot) {
             const struct api_type *t = plan_type(p, kind->key);
-            if (!t || (kind == kind_namespace) != are_namespaces ||
-                !(p->request->release || steps_may_prune(p, t)))
+            if (!t || (kind == kind_namespace) != are_namespaces || !steps_may_prune(p, t))
                 continue;
-            world_each(a, p->snapshot, kind, NULL) {
-                if (!steps_prune(p, a->object)) continue;
-                steps_add(p, (struct plan_step){PLAN_DELETE, .type = *t,
-                                                .key = object_key_of(a->object)});
-                is_installed = true;
-            }
+            world_each(a, p->snapshot, kind, NULL)
+                if (steps_prune(p, a->object))
+                    steps_add(p, (struct plan_step){PLAN_DELETE, STAGE_PRUNED, .type = *t,
+                                                    .key = object_key_of(a->object)});
         }
-    if (!p->request->release) return 0;
-    if (!is_installed)
-        plan_note(p, "limits", "the namespace %s has no release %s, so this is its installation",
-                  p->request->ns, p->request->release);
-    for (struct plan_step **s = &p->steps; *s;)
-        if ((*s)->verb == PLAN_RECREATE &&
-            !text_has(release_helm_hook((*s)->manifest), is_installed ? "-upgrade" : "-install"))
-            *s = (*s)->next;
-        else
-            s = &(*s)->next;
-    p->is_upgrade = is_installed;
     return 0;
 }

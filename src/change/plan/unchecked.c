@@ -56,45 +56,6 @@ void unchecked_note_webhooks(void *planner, struct review *r, const struct objec
     }
 }
 
-#define OUTPUT_WORDS "secret|secrets|target"
-
-static bool unchecked_is_about_output(struct str key, struct mp value)
-{
-    if (!str_is(key, "args") && !str_is(key, "command")) return text_has_phrase(key, OUTPUT_WORDS);
-    mp_each(it, value)
-        if (text_has_phrase(mp_str(it.value), OUTPUT_WORDS)) return true;
-    return false;
-}
-
-/* Returns whether the name is in a field, or next to an argument, that speaks of a Secret or of a target. */
-static bool unchecked_names_output(struct mp value, struct str name, bool is_output)
-{
-    mp_each(it, value) {
-        /* These fields name what the object reads or selects. */
-        if (text_has_phrase(it.key, "env|volume|volumes|selector|labels|pull secrets")) continue;
-        if (unchecked_names_output(it.value, name,
-                                   is_output || unchecked_is_about_output(it.key, it.value)))
-            return true;
-    }
-    return is_output && text_names(mp_str(value), name);
-}
-
-bool unchecked_may_supply(struct planner *p, istr ns, struct str name)
-{
-    plan_each_step(s, p) {
-        if (!s->has_effect || s->key.ns != ns ||
-            !(s->key.kind->custom || s->key.kind == kind_job) || s->verb >= PLAN_DELETE)
-            continue;
-        if (!(text_has(str_of(s->type.kind), "Secret") && str_eq(s->key.name, name)) &&
-            !unchecked_names_output(mp_get(s->manifest, "spec"), name, false))
-            continue;
-        plan_note(p, "operators", "%s, which may create %.*s", plan_title(p, s->key),
-                  STR_ARGS(name));
-        return true;
-    }
-    return false;
-}
-
 static void unchecked_note_operators(struct planner *p, const struct plan_step *s,
                                      const struct object *was)
 {

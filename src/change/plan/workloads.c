@@ -114,9 +114,7 @@ static bool workloads_await_program(struct planner *p, const struct object *pod,
                                     struct consequence *c)
 {
     struct mp spec = object_field(pod, "spec"), scheduler = mp_get(spec, "schedulerName");
-    struct str quoted = text_after(c->message, "\""), name = {0};
-    if (quoted.n && str_split(&quoted, '"', &name) && c->reason == SYMPTOM_CONFIG)
-        return unchecked_may_supply(p, pod->id->ns, name);
+
     if (pod->node && !c->message.n)
         c->message = str_of(plan_text(p->memory, "the node %s is missing or not ready", pod->node));
     if (pod->node || !scheduler.type || mp_is(scheduler, "default-scheduler"))
@@ -155,12 +153,7 @@ static void workloads_compare_sizes(struct planner *p, const struct workload *be
                                   "subresource", "scale")) {
         c.text = "shrinks below the size to which it was scaled";
     }
-    if (c.text) report_add(p, &c);
-}
-
-static bool workloads_run_once(const struct kind *kind)
-{
-    return kind == kind_job || kind == kind_cronjob;
+    if (c.text) findings_add(p, &c);
 }
 
 static const char *workloads_describe(struct planner *p, const struct workload *w,
@@ -192,18 +185,21 @@ static bool workloads_is_old_news(struct planner *p, const struct workload *befo
            !steps_find_effective(p, object_key_of(after->object));
 }
 
-static void workloads_compare_one(struct planner *p, struct window *texts,
-                                  const struct workload *before, const struct workload *after)
+void workloads_compare_one(struct planner *p, const struct workload *before,
+                           const struct workload *after)
 {
-    struct consequence c = {.subject = object_key_of(after->object)};
+    static const struct workload absent;
+    struct window texts = {.arena = p->memory};
+    struct consequence c = {.subject = object_key_of(after->object), .is_of_pods = true};
     struct str earlier;
-    c.reason = workloads_failure(texts, after, &c.message);
-    bool has_same_reason = c.reason == workloads_failure(texts, before, &earlier);
+    if (!before) before = &absent;
+    c.reason = workloads_failure(&texts, after, &c.message);
+    bool has_same_reason = c.reason == workloads_failure(&texts, before, &earlier);
     bool loses_pods = workloads_lose_pods(before, after);
     /* The running pods passed admission, so if equal ones fail it now, the webhook that the fork skips must matter. */
     if (p->phase == PHASE_RESTART && before->refusal.n && has_same_reason &&
         map_get(&p->mutated, c.subject.ns, strlen(c.subject.ns)))
-        report_excuse(p, c.subject);
+        findings_excuse(p, c.subject);
     if (!after->lacking && !loses_pods) {
         if (p->phase == PHASE_NOW) workloads_compare_sizes(p, before, after);
         return;
@@ -211,21 +207,20 @@ static void workloads_compare_one(struct planner *p, struct window *texts,
     if (!after->lacking && c.subject.kind == kind_daemonset) return;
     bool is_as_before = has_same_reason && !loses_pods;
     if (is_as_before && workloads_is_old_news(p, before, after)) return;
-    bool awaits_program =
-        after->failing && !after->refusal.n && workloads_await_program(p, after->failing, &c);
+    if (after->failing && !after->refusal.n) {
+        c.awaits_program = workloads_await_program(p, after->failing, &c);
+        storage_find_cause(p, after->failing, &c);
+    }
     bool was_down = p->phase == PHASE_NOW && before->lacking && !before->ready;
-    c.is_warning = awaits_program || is_as_before || was_down;
+    c.is_warning = is_as_before || was_down;
     if (c.reason == SYMPTOM_NONE) c.reason = SYMPTOM_REFUSED;
     c.text = workloads_describe(p, after, is_as_before);
-    report_add(p, &c);
+    findings_add(p, &c);
 }
 
 void workloads_compare(struct planner *p, const struct census *before, const struct census *after)
 {
-    static const struct workload absent;
-    struct window texts = {.arena = p->memory};
-    for (const struct workload *w = after->first; w; w = w->next) {
-        const struct workload *was = plan_map_get(&before->by_key, object_key_of(w->object));
-        if (!w->object->deleted_s) workloads_compare_one(p, &texts, was ? was : &absent, w);
-    }
+    for (const struct workload *w = after->first; w; w = w->next)
+        if (!w->object->deleted_s)
+            workloads_compare_one(p, plan_map_get(&before->by_key, object_key_of(w->object)), w);
 }

@@ -39,6 +39,7 @@ struct writing {
     const struct type *schema; /* It is NULL for a custom resource. */
     struct mp manifest, live;
     const char *manager;
+    const char *missing; /* The kind, if the cluster lacks it. */
     struct buf response;
 };
 
@@ -63,9 +64,10 @@ static void writing_report(struct writing *w, bool is_warning, const char *text,
                            const char *field)
 {
     if (!is_warning) w->step->outcome = "refused";
-    report_add(w->planner,
-               &(struct consequence){SYMPTOM_REFUSED, w->step->key, text, .message = message,
-                                     .is_warning = is_warning, .cause = w->step, .field = field});
+    findings_add(w->planner,
+                 &(struct consequence){SYMPTOM_REFUSED, w->step->key, text, .message = message,
+                                       .is_warning = is_warning, .missing = w->missing,
+                                       .cause = w->step, .field = field});
 }
 
 /* Drops the fields that the cluster may know although this program does not, and those that Helm 3 lets pass. */
@@ -99,11 +101,12 @@ static void writing_mark(struct writing *w, const char *map, struct record_field
                                                   FIELD_EDIT(map, mp_get(metadata, map), marks))));
 }
 
-static int writing_three_way(struct writing *w, struct mp applied)
+static int writing_three_way(struct writing *w, struct mp applied, struct mp live)
 {
     buf_auto struct buf patch = BUF_INIT;
     if (w->live.type == MP_END) return writing_send(w, "POST", NULL, w->manifest);
-    struct patch_versions versions = {applied, w->manifest, w->live, w->planner->request->release};
+    const struct plan_request *r = w->planner->request;
+    struct patch_versions versions = {applied, w->manifest, live, r->release && !r->helm.was_asked};
     struct error err;
     if (three_way_patch(w->schema, versions, &patch, &err)) {
         buf_clear(&w->response);
@@ -115,10 +118,26 @@ static int writing_three_way(struct writing *w, struct mp applied)
                         mp_read_buf(&patch));
 }
 
+static void writing_set_version(struct writing *w)
+{
+    struct mp metadata = mp_get(w->manifest, "metadata");
+    w->manifest = plan_keep(
+        w->planner,
+        FIELD_EDIT(NULL, w->manifest,
+                   FIELD_EDIT("metadata", metadata,
+                              FIELD_COPY("resourceVersion", mp_get(w->live, "metadata")))));
+}
+
 static int writing_apply(struct writing *w)
 {
     buf_auto struct buf json = BUF_INIT, applied = BUF_INIT;
     struct str earlier = release_annotation(w->live, LAST_APPLIED_ANNOTATION);
+    const struct object *read = world_find(w->planner->snapshot, w->step->key);
+    uint64_t version;
+    /* An exported object is current if it has the cluster's version, whatever the fork's controllers have written since. */
+    if (read && str_to_u64(value_str(w->manifest, "metadata.resourceVersion"), &version) &&
+        version == read->revision)
+        writing_set_version(w);
     writing_drop_unknown(w, false);
     if (w->planner->request->is_server_side)
         return writing_send(w, "PATCH", "application/apply-patch+yaml", w->manifest);
@@ -129,61 +148,76 @@ static int writing_apply(struct writing *w)
         plan_note(w->planner, "limits",
                   "which fields %s loses, because its last applied configuration is unreadable",
                   plan_title(w->planner, w->step->key));
-    return writing_three_way(w, mp_read_buf(&applied));
+    return writing_three_way(w, mp_read_buf(&applied), w->live);
 }
 
-/* The previous manifest is in a Secret. The fields that Helm owns take its place, and show how Helm writes. */
-static int writing_upgrade(struct writing *w)
+/* Without the previous manifest, the fields that Helm owns take its place. */
+static struct mp writing_previous(struct writing *w)
 {
-    const struct plan_request *r = w->planner->request;
+    struct planner *p = w->planner;
     buf_auto struct buf owned = BUF_INIT;
-    struct mp helm = {0};
-    mp_path_each(it, w->live, "metadata.managedFields")
-        if (mp_is(mp_get(it.value, "manager"), "helm") ||
-            (!helm.type && mp_has_member(it.value, "f:meta.helm.sh/release-name", NULL)))
-            helm = it.value;
-    bool is_server_side = r->is_server_side || mp_is(mp_get(helm, "operation"), "Apply");
-    w->manager = helm.type
-                     ? plan_text(w->planner->memory, "%.*s", STR_ARGS(value_str(helm, "manager")))
-                     : "helm";
+    struct mp fields = mp_get(release_helm_fields(w->live), "fieldsV1");
+    if (p->request->helm.was_asked) return w->step->previous;
+    if (!fields.count) {
+        plan_note(p, "limits", "which fields %s loses, because it has no field manager of Helm",
+                  plan_title(p, w->step->key));
+        return (struct mp){0};
+    }
+    three_way_put_owned(w->live, fields, &owned);
+    if (mp_get(w->manifest, "stringData").count) manifest_remove(&owned, "data");
+    return plan_keep(p, FIELD_VALUE(NULL, &owned));
+}
+
+static int writing_replace(struct writing *w)
+{
+    writing_set_version(w);
+    return writing_send(w, "PUT", NULL, w->manifest);
+}
+
+/* Writes a member, a hook or a CRD of a release. */
+static int writing_as_helm(struct writing *w)
+{
+    struct planner *p = w->planner;
+    const struct plan_request *r = p->request;
+    struct mp helm = release_helm_fields(w->live);
+    bool is_member = w->step->stage == STAGE_APPLIED;
+    /* The object's own entry tells how Helm has written it, unless Helm itself has said how it will. */
+    bool is_server_side = helm.type && !r->helm.was_asked && !r->is_server_side
+                              ? mp_is(mp_get(helm, "operation"), "Apply")
+                              : p->is_server_side;
+    w->manager = helm.type ? arena_text(p->memory, value_str(helm, "manager")) : "helm";
     writing_drop_unknown(w, !is_server_side);
-    writing_mark(w, "labels", FIELD_TEXT("app.kubernetes.io/managed-by", "Helm"));
-    writing_mark(w, "annotations", FIELD_TEXT("meta.helm.sh/release-name", r->release));
-    writing_mark(w, "annotations", FIELD_TEXT("meta.helm.sh/release-namespace", r->ns));
+    if (is_member) {
+        writing_mark(w, "labels", FIELD_TEXT("app.kubernetes.io/managed-by", "Helm"));
+        writing_mark(w, "annotations", FIELD_TEXT("meta.helm.sh/release-name", r->release));
+        writing_mark(w, "annotations", FIELD_TEXT("meta.helm.sh/release-namespace", r->ns));
+    }
+    if (is_member && w->live.type && r->helm.replaces) return writing_replace(w);
     if (is_server_side)
         return writing_send(w, "PATCH", "application/apply-patch+yaml", w->manifest);
-    if (mp_get(helm, "fieldsV1").count)
-        three_way_put_owned(w->live, mp_get(helm, "fieldsV1"), &owned);
-    if (w->live.type && !owned.len)
-        plan_note(w->planner, "limits",
-                  "which fields %s loses, because it has no field manager of Helm",
-                  plan_title(w->planner, w->step->key));
-    if (owned.len && mp_get(w->manifest, "stringData").count) manifest_remove(&owned, "data");
-    return writing_three_way(w, mp_read_buf(&owned));
+    if (!is_member || !w->live.type) return writing_send(w, "POST", NULL, w->manifest);
+    struct mp previous = writing_previous(w);
+    /* Helm compares the two manifests of a custom resource, and so leaves other changes of it alone. */
+    bool ignores_live = !w->schema && w->step->previous.type;
+    return writing_three_way(w, previous, ignores_live ? previous : w->live);
 }
 
 static int writing_run(struct writing *w)
 {
+    struct planner *p = w->planner;
     enum plan_verb verb = w->step->verb;
-    if (verb == PLAN_APPLY)
-        return w->planner->request->release ? writing_upgrade(w) : writing_apply(w);
+    bool is_helm = p->request->release && w->step->stage != STAGE_FIRST;
+    if (verb == PLAN_APPLY && !is_helm) return writing_apply(w);
     if (verb == PLAN_PATCH) return writing_send(w, "PATCH", MERGE_PATCH, w->manifest);
-    if (verb == PLAN_PUT && w->live.type) {
-        buf_auto struct buf body = BUF_INIT;
-        mp_put(&body, w->manifest);
-        manifest_set(&body, "metadata.resourceVersion",
-                     mp_path(w->live, "metadata.resourceVersion"));
-        return writing_send(w, "PUT", NULL, mp_read_buf(&body));
+    if (verb == PLAN_PUT && w->live.type) return writing_replace(w);
+    if (verb >= PLAN_RECREATE && w->live.type) {
+        int status = writing_send(
+            w, "DELETE", NULL, plan_keep(p, RECORD(FIELD_TEXT("propagationPolicy", "Background"))));
+        if (verb == PLAN_DELETE || status >= 400) return status;
+        simulation_settle(p->changed);
     }
-    int status =
-        w->live.type
-            ? writing_send(
-                  w, "DELETE", NULL,
-                  plan_keep(w->planner, RECORD(FIELD_TEXT("propagationPolicy", "Background"))))
-            : 200;
-    if (verb == PLAN_DELETE || status >= 400) return status;
-    if (w->live.type) simulation_settle(w->planner->changed);
-    return writing_send(w, "POST", NULL, w->manifest);
+    if (verb == PLAN_DELETE) return 200;
+    return is_helm ? writing_as_helm(w) : writing_send(w, "POST", NULL, w->manifest);
 }
 
 static void writing_report_refusal(struct writing *w, int status)
@@ -207,11 +241,35 @@ static void writing_report_refusal(struct writing *w, int status)
     bool is_doubtful =
         (status >= 500 && !text_has(message, "typed patch")) ||
         (p->source->is_newer && w->schema && text_has(message, "Unsupported value")) ||
-        (status == 404 && !value_str(response, "details.name").n);
+        (status == 404 && !value_str(response, "details.name").n) ||
+        (!w->schema && text_has(message, "not declared in schema") &&
+         supplies_may(p, "patch", (struct object_key){.kind = kind_crd}));
+    if (status == 409 && step_is_hook(w->step) && text_has(message, "already exists"))
+        field = STR("metadata.annotations[\"helm.sh/hook-delete-policy\"]");
     fields_list(p, w->step, w->live, w->manifest);
     w->step->outcome = "unchecked";
     writing_report(w, is_doubtful, is_doubtful ? "could not be tried in the fork" : "is refused",
                    message, field.n ? arena_text(p->memory, field) : NULL);
+}
+
+static void writing_report_kind(struct writing *w)
+{
+    struct planner *p = w->planner;
+    const struct plan_step *s = w->step;
+    const char *kind =
+        plan_text(p->memory, "kind %.*s in %.*s", STR_ARGS(value_str(s->manifest, "kind")),
+                  STR_ARGS(value_str(s->manifest, "apiVersion")));
+    /* Helm resolves the kind of a hook only when its turn comes, and by then a program may have defined it. */
+    bool is_doubtful =
+        s->type.key ||
+        (step_is_hook(s) && supplies_may(p, "create", (struct object_key){.kind = kind_crd}));
+    const char *why = plan_text(
+        p->memory, "%s %s",
+        s->type.key ? "this version of Logship does not know the" : "the cluster has no", kind);
+    w->step->outcome = "unchecked";
+    w->missing = kind;
+    writing_report(w, is_doubtful, is_doubtful ? "could not be tried in the fork" : "is refused",
+                   str_of(why), "apiVersion");
 }
 
 /* Returns whether a request would be sent at all. */
@@ -219,45 +277,51 @@ static bool writing_begin(struct writing *w)
 {
     struct planner *p = w->planner;
     struct plan_step *s = w->step;
-    struct str version = value_str(s->manifest, "apiVersion"),
-               kind = value_str(s->manifest, "kind");
     const struct kind_version *built_in;
     if (!s->type.key || !s->key.kind) {
-        s->outcome = "unchecked";
-        const char *why = plan_text(p->memory, "%s %.*s in %.*s",
-                                    s->type.key ? "this version of Logship does not know the kind"
-                                                : "the cluster has no kind",
-                                    STR_ARGS(kind), STR_ARGS(version));
-        writing_report(w, s->type.key,
-                       s->type.key ? "could not be tried in the fork" : "is refused", str_of(why),
-                       "apiVersion");
+        if (!step_is_cleanup(s)) writing_report_kind(w);
         return false;
     }
-    if (kind_by_gvk(version, kind, &built_in)) w->schema = built_in->type;
-    if (s->has_new_type && s->verb == PLAN_APPLY)
-        writing_report(w, !p->is_upgrade, "is refused until its CRD exists, so apply that first",
-                       STR(""), "kind");
+    if (kind_by_gvk(value_str(s->manifest, "apiVersion"), value_str(s->manifest, "kind"),
+                    &built_in))
+        w->schema = built_in->type;
+    if (p->request->release && !release_admits(p, s)) return false;
+    if (s->has_new_type && s->verb == PLAN_APPLY && !p->request->release) {
+        w->missing = plan_text(p->memory, "kind %s in %s", s->type.kind, s->type.api_version);
+        writing_report(w, true, "is refused until its CRD exists, so apply that first", STR(""),
+                       "kind");
+        w->missing = NULL;
+    }
     if (!s->has_new_type && s->verb != PLAN_DELETE && !snapshot_knows(p, s->key))
         writing_report(w, true, "could not be read, so what it loses is unknown", STR(""),
                        "metadata.name");
     int status = writing_send(w, "GET", NULL, (struct mp){0});
     if (status == 200) w->live = plan_keep(p, FIELD_VALUE(NULL, &w->response));
-    if (status != 200 && (status != 404 || world_find(p->changed->world, s->key))) {
-        writing_report_refusal(w, status);
-        return false;
-    }
-    if (s->verb != PLAN_APPLY || !p->request->release || !w->live.type ||
-        steps_release_owns(p, w->live))
-        return true;
-    if (s->key.kind ==
-        kind_crd) /* Helm installs a chart's directory `crds` without marks, and never upgrades it. */
-        plan_note(p, "limits", "%s, which is not part of the release", plan_title(p, s->key));
-    else
-        writing_report(
-            w, false, "is refused",
-            STR("it exists, and Helm does not take over an object that is not part of the release"),
-            "metadata.name");
+    if (status == 200 || (status == 404 && !world_find(p->changed->world, s->key))) return true;
+    writing_report_refusal(w, status);
     return false;
+}
+
+static void writing_finish(struct writing *w)
+{
+    struct planner *p = w->planner;
+    struct plan_step *s = w->step;
+    if (s->verb == PLAN_DELETE) {
+        s->outcome = s->stage == STAGE_PRUNED ? "pruned" : "deleted";
+    } else {
+        struct mp stored = plan_keep(p, FIELD_VALUE(NULL, &w->response));
+        fields_list(p, s, w->live, w->live.type ? stored : s->manifest);
+        s->outcome = !w->live.type                           ? "created"
+                     : s->fields || s->verb == PLAN_RECREATE ? "changed"
+                                                             : NULL;
+        if (s->verb == PLAN_APPLY) dropped_check(p, s, w->manifest, stored);
+    }
+    s->has_effect = s->outcome;
+    if (s->has_effect) plan_map_put(p, &p->steps_by_key, s->key, s);
+    /* Later steps depend on what controllers do for these kinds. */
+    if (s->key.kind == kind_crd || s->key.kind == kind_namespace || s->key.kind == kind_quota)
+        simulation_settle(p->changed);
+    release_await(p, s);
 }
 
 void writes_carry_out(struct planner *p, struct plan_step *s)
@@ -276,25 +340,6 @@ void writes_carry_out(struct planner *p, struct plan_step *s)
     p->is_changing = true;
     int status = writing_begin(&w) ? writing_run(&w) : 0;
     if (status >= 400) writing_report_refusal(&w, status);
-    if (status && status < 400) {
-        if (s->verb != PLAN_DELETE)
-            fields_list(p, s, w.live,
-                        w.live.type ? plan_keep(p, FIELD_VALUE(NULL, &w.response)) : s->manifest);
-        s->outcome = s->verb == PLAN_DELETE                  ? (s->write ? "deleted" : "pruned")
-                     : !w.live.type                          ? "created"
-                     : s->fields || s->verb == PLAN_RECREATE ? "changed"
-                                                             : NULL;
-        s->has_effect = s->outcome;
-        if (s->has_effect) plan_map_put(p, &p->steps_by_key, s->key, s);
-        /* Later steps depend on what controllers do for these kinds. */
-        if (s->key.kind == kind_crd || s->key.kind == kind_namespace || s->key.kind == kind_quota)
-            simulation_settle(p->changed);
-        if (r->release && s->key.kind == kind_job &&
-            text_has(release_helm_hook(s->manifest), "pre-")) {
-            simulation_settle(
-                p->changed); /* Helm waits for this hook before it writes anything else. */
-            workloads_compare(p, workloads_count(p, p->unchanged), workloads_count(p, p->changed));
-        }
-    }
+    if (status && status < 400) writing_finish(&w);
     buf_free(&w.response);
 }

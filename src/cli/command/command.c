@@ -16,9 +16,10 @@ static const struct {
     const char *name;
     enum cli_output output;
 } output_names[] = {
-    {.name = "text", .output = OUTPUT_TEXT}, {.name = "json", .output = OUTPUT_JSON},
-    {.name = "yaml", .output = OUTPUT_YAML}, {.name = "wide", .output = OUTPUT_WIDE},
-    {.name = "csv", .output = OUTPUT_CSV},   {.name = "markdown", .output = OUTPUT_MARKDOWN},
+    {.name = "text", .output = OUTPUT_TEXT},   {.name = "json", .output = OUTPUT_JSON},
+    {.name = "yaml", .output = OUTPUT_YAML},   {.name = "wide", .output = OUTPUT_WIDE},
+    {.name = "csv", .output = OUTPUT_CSV},     {.name = "markdown", .output = OUTPUT_MARKDOWN},
+    {.name = "sarif", .output = OUTPUT_SARIF},
 };
 
 int cli_usage(const struct invocation *c, const char *format, ...)

@@ -41,7 +41,8 @@ enum cli_output {
     OUTPUT_YAML = 2,
     OUTPUT_WIDE = 4,
     OUTPUT_CSV = 8,
-    OUTPUT_MARKDOWN = 16
+    OUTPUT_MARKDOWN = 16,
+    OUTPUT_SARIF = 32
 };
 enum { OUTPUT_DOCUMENTS = OUTPUT_JSON | OUTPUT_YAML };
 

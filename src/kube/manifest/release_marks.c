@@ -1,5 +1,7 @@
 #include "kube/manifest/release_marks.h"
 
+#include "proto/codec/mp_search.h"
+
 #include <ctype.h>
 
 struct str release_label(struct mp body, const char *key)
@@ -25,6 +27,37 @@ struct str release_helm_hook(struct mp body)
 bool release_is_hook(struct mp body)
 {
     return release_helm_hook(body).n || release_annotation(body, "argocd.argoproj.io/hook").n;
+}
+
+bool release_list_has(struct str list, const char *items)
+{
+    for (struct str item; list.n && str_split(&list, ',', &item);) {
+        buf_auto struct buf plain = BUF_INIT;
+        for (size_t i = 0; i < item.n; i++)
+            if (!isspace((unsigned char)item.p[i]))
+                buf_putc(&plain, (char)tolower((unsigned char)item.p[i]));
+        if (str_is_one_of(buf_str(&plain), items)) return true;
+    }
+    return false;
+}
+
+bool release_is_in_crds(struct str path)
+{
+    for (struct str chart, directory;
+         path.n && str_split(&path, '/', &chart) && str_split(&path, '/', &directory);)
+        if (!str_is(directory, "charts")) return str_is(directory, "crds");
+    return false;
+}
+
+/* The field manager is named after the program's file, which need not be "helm". */
+struct mp release_helm_fields(struct mp body)
+{
+    struct mp found = {0};
+    mp_path_each(it, body, "metadata.managedFields")
+        if (mp_is(mp_get(it.value, "manager"), "helm") ||
+            (!found.type && mp_has_member(it.value, "f:meta.helm.sh/release-name", NULL)))
+            found = it.value;
+    return found;
 }
 
 /* Returns the offset after the last of these characters in the text, or 0 if it has none of them. */

@@ -18,6 +18,13 @@ struct str release_instance(struct mp body);
 /* Returns the comma-separated events at which Helm runs the object as a hook. */
 struct str release_helm_hook(struct mp body);
 bool release_is_hook(struct mp body);
+/* Returns whether such a list, which Helm reads without regard to case and spaces, has one of the "|"-separated
+ * items. */
+bool release_list_has(struct str list, const char *items);
+/* Returns whether a path such as "shop/charts/db/crds/a.yaml" is in the directory `crds` of a chart or subchart. */
+bool release_is_in_crds(struct str path);
+/* Returns Helm's entry in the object's managedFields, or MP_END. */
+struct mp release_helm_fields(struct mp body);
 
 /* Parses the name of the Secret or ConfigMap in which Helm stores a revision, such as "sh.helm.release.v1.shop.v2". */
 MUST_CHECK bool release_parse_helm_record(struct str record, struct str *name, uint64_t *version);

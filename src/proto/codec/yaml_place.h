@@ -9,6 +9,7 @@ struct yaml_place {
     size_t skipped;  /* The number of lines of the file that precede it. */
     /* The manifest's position among those of a List, counted from 1 and through nested Lists, or 0. */
     unsigned item;
+    struct str lead; /* What lies between it and the previous document, such as comments. */
 };
 
 /* Returns the line of the field or, if the manifest lacks it, of what would contain it. `path` has steps such as

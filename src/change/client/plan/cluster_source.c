@@ -225,6 +225,7 @@ int cluster_source_open(struct cluster_source *c, struct session *s, struct erro
     if (is_recording && validate_supports_everything) cluster_drop_removed_types(&c->catalog);
     c->source.types = c->catalog.types;
     c->source.type_count = c->catalog.count;
+    c->source.version = istr_of(version);
     c->source.is_newer =
         strchr(version, '.') && strtol(strchr(version, '.') + 1, NULL, 10) > KUBERNETES_API_MINOR;
     c->source.time_ms = clock_wall_ms() + session_clock_offset_ms(s);

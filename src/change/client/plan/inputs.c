@@ -1,23 +1,47 @@
-#include "change/client/plan/inputs.h"
+#include "change/client/plan/gathering.h"
 
+#include "base/clock.h"
+#include "base/files.h"
 #include "base/mem.h"
-#include "client/catalog.h"
+#include "base/text_file.h"
 #include "client/manifests.h"
+#include "history/diagnosis/window/words.h"
+#include "kube/manifest/release_marks.h"
 #include "proto/record/record.h"
 
-struct gathering {
-    const struct plan_inputs *inputs;
-    struct catalog types;
-    struct arena *memory;
-    struct buf writes;
-    enum plan_verb verb;
-    struct yaml_place place; /* The items of a List share this copy of its text. */
-};
+#include <libgen.h>
+#include <sys/stat.h>
+
+void inputs_note_path(struct gathering *g, const char *path)
+{
+    struct stat st;
+    if (stat(path, &st) || !(S_ISDIR(st.st_mode) || S_ISREG(st.st_mode)) ||
+        str_starts(str_of(path), "/dev/"))
+        return;
+    char *copy = arena_text(g->memory, str_of(path));
+    if (S_ISREG(st.st_mode) && !g->request.first_file)
+        g->request.first_file = arena_text(g->memory, str_of(path));
+    const char *directory = S_ISDIR(st.st_mode) ? copy : dirname(copy);
+    struct option_list *known = &g->directories;
+    if (!known->count || strcmp(known->items[known->count - 1], directory) != 0)
+        option_list_add(known, directory);
+}
+
+/* Helm names the source before each template's manifest, but only once for a whole file of the directory `crds`. */
+static struct str inputs_template(struct gathering *g, const struct yaml_place *place)
+{
+    static const char mark[] = "# Source: ";
+    struct str comment = text_after(place->text, mark), path;
+    if (!comment.n)
+        for (struct str rest = place->lead; (rest = text_after(rest, mark)).n;) comment = rest;
+    if (text_line(&comment, &path)) return str_of(arena_text(g->memory, path));
+    return release_is_in_crds(g->template) ? g->template : (struct str){0};
+}
 
 static void inputs_add(struct gathering *g, struct mp manifest, struct yaml_place place)
 {
     const struct plan_write w = {
-        g->verb, mp_whole(arena_text(g->memory, manifest.raw), manifest.raw.n), place};
+        g->verb, mp_whole(arena_text(g->memory, manifest.raw), manifest.raw.n), place, g->template};
     buf_append(&g->writes, &w, sizeof w);
 }
 
@@ -34,32 +58,58 @@ static int inputs_take_manifest(void *gathering, const struct yaml_place *place,
         return error_set(
             err, E_INVALID, "%s:%zu: the manifest is for the namespace %.*s, so omit -n %s",
             place->file, yaml_place_line(place, STR("metadata.namespace")), STR_ARGS(ns), r->ns);
+    if (place->item <= 1 && r->release) g->template = inputs_template(g, place);
+    if (!g->is_rendered && (!g->place.file || strcmp(g->place.file, place->file) != 0))
+        inputs_note_path(g, place->file);
     if (place->item <= 1 || !g->place.file)
-        g->place = (struct yaml_place){arena_text(g->memory, str_of(place->file)),
-                                       {arena_text(g->memory, place->text), place->text.n},
-                                       .skipped = place->skipped};
+        g->place =
+            (struct yaml_place){g->is_rendered ? NULL : arena_text(g->memory, str_of(place->file)),
+                                {arena_text(g->memory, g->is_rendered ? STR("") : place->text),
+                                 g->is_rendered ? 0 : place->text.n},
+                                .skipped = place->skipped};
     g->place.item = place->item;
     inputs_add(g, object, g->place);
     return 0;
 }
 
+int inputs_add_rendered(struct gathering *g, const char *name, struct str text, struct error *err)
+{
+    g->is_rendered = true;
+    int rc = manifests_parse(name, text, inputs_take_manifest, g, err);
+    g->is_rendered = false;
+    return rc;
+}
+
+static int inputs_read_file(struct gathering *g, const char *path, struct error *err)
+{
+    size_t before = g->writes.len;
+    bool is_url = str_starts(str_of(path), "http://") || str_starts(str_of(path), "https://");
+    inputs_note_path(g, path);
+    int rc = is_url ? programs_download(g, path, err)
+                    : manifests_read(path, g->inputs->is_recursive, inputs_take_manifest, g, err);
+    struct stat st;
+    bool is_directory = !stat(path, &st) && S_ISDIR(st.st_mode);
+    /* Helm deletes a release that has no manifests, and the plan counts that as harm. */
+    if (rc || before != g->writes.len ||
+        (g->request.release && g->verb == PLAN_APPLY && !is_directory))
+        return rc;
+    /* A command that fails earlier in a pipeline leaves an empty input, which must not pass as harmless. */
+    return error_set(
+        err, E_INVALID, "%s has no manifests%s", strcmp(path, "-") ? path : "standard input",
+        is_directory && !g->inputs->is_recursive ? "; use -R to include subdirectories" : "");
+}
+
+/* As in kubectl, commas separate several files, unless a file has that very name. */
 static int inputs_read_files(struct gathering *g, enum plan_verb verb, struct option_list files,
                              struct error *err)
 {
+    int rc = 0;
     g->verb = verb;
-    for (size_t i = 0; i < files.count; i++) {
-        size_t before = g->writes.len;
-        int rc =
-            manifests_read(files.items[i], g->inputs->is_recursive, inputs_take_manifest, g, err);
-        if (rc) return rc;
-        /* A command that fails earlier in a pipeline leaves an empty input, which must not pass as harmless. */
-        if (before == g->writes.len && !strcmp(files.items[i], "-"))
-            return error_set(err, E_INVALID, "standard input has no manifests");
-        if (before == g->writes.len)
-            return error_set(err, E_INVALID, "%s has no manifests%s", files.items[i],
-                             g->inputs->is_recursive ? "" : "; use -R to include subdirectories");
-    }
-    return 0;
+    for (size_t i = 0; i < files.count; i++)
+        for (struct str rest = str_of(files.items[i]), path;
+             !rc && str_split(&rest, files_exists(files.items[i]) ? '\0' : ',', &path);)
+            rc = inputs_read_file(g, arena_text(g->memory, path), err);
+    return rc;
 }
 
 static int inputs_read_names(struct gathering *g, enum plan_verb verb, struct option_list names,
@@ -86,28 +136,82 @@ static int inputs_read_names(struct gathering *g, enum plan_verb verb, struct op
     return 0;
 }
 
+static int inputs_read_accepted_file(struct accepted *accepted, const char *path, struct error *err)
+{
+    buf_auto struct buf text = BUF_INIT;
+    int rc = text_file_read(path, &text, err);
+    if (!accepted->file) accepted->file = path;
+    return rc ? rc : accepted_parse(accepted, path, buf_str(&text), clock_wall_ms() / 1000, err);
+}
+
+static const char *inputs_accepted_path(struct gathering *g, const char *directory)
+{
+    bool is_current = !strcmp(directory, ".");
+    return plan_text(g->memory, "%s%s" ACCEPTED_FILE, is_current ? "" : directory,
+                     is_current || str_ends(str_of(directory), "/") ? "" : "/");
+}
+
+static int inputs_read_accepted(struct gathering *g, struct accepted *accepted, struct error *err)
+{
+    const struct option_list given = g->inputs->accepted_files;
+    struct map seen = {0};
+    int rc = 0;
+    for (size_t i = 0; !rc && i < given.count; i++)
+        rc = inputs_read_accepted_file(accepted, given.items[i], err);
+    if (given.count || !g->inputs->finds_accepted) return rc;
+    if (!g->directories.count) option_list_add(&g->directories, ".");
+    for (size_t i = 0; !rc && i < g->directories.count; i++) {
+        const char *path = inputs_accepted_path(g, g->directories.items[i]);
+        mem_auto char *real = realpath(path, NULL);
+        if (real && !map_put(&seen, arena_text(g->memory, str_of(real)), strlen(real), g))
+            rc = inputs_read_accepted_file(accepted, path, err);
+    }
+    if (!accepted->file) accepted->file = inputs_accepted_path(g, g->directories.items[0]);
+    map_free(&seen);
+    return rc;
+}
+
+static int inputs_gather(struct gathering *g, struct error *err)
+{
+    const struct plan_inputs *in = g->inputs;
+    /* Deletions come first, so that an object can be deleted and created again. */
+    int rc = inputs_read_files(g, PLAN_DELETE, in->deleted_files, err);
+    if (!rc) rc = inputs_read_names(g, PLAN_DELETE, in->deleted, err);
+    if (!rc) rc = inputs_read_files(g, PLAN_APPLY, in->files, err);
+    for (size_t i = 0; !rc && i < in->kustomizations.count; i++)
+        rc = programs_kustomize(g, in->kustomizations.items[i], err);
+    if (!rc && in->chart) rc = helm_render(g, err);
+    if (!rc && in->text.n)
+        rc = manifests_parse("manifests", in->text, inputs_take_manifest, g, err);
+    g->template = (struct str){0};
+    if (!rc) rc = inputs_read_names(g, PLAN_DRAIN, in->drained, err);
+    if (!rc) rc = inputs_read_names(g, PLAN_LOSE_NODE, in->lost_nodes, err);
+    if (!rc) rc = inputs_read_names(g, PLAN_LOSE_ZONE, in->lost_zones, err);
+    if (!rc && !g->writes.len && !in->chart && !in->files.count)
+        rc = error_set(err, E_INVALID,
+                       "there is nothing to plan: give manifests, objects to delete, or nodes");
+    return rc;
+}
+
 int plan_inputs_run(const struct plan_inputs *in, struct plan_source *source, struct buf *report,
                     struct error *err)
 {
-    struct gathering g = {
-        in, {.types = source->types, .count = source->type_count}, .memory = arena_new()};
-    struct plan_request request = in->request;
-    /* Deletions come first, so that an object can be deleted and created again. */
-    int rc = inputs_read_files(&g, PLAN_DELETE, in->deleted_files, err);
-    if (!rc) rc = inputs_read_names(&g, PLAN_DELETE, in->deleted, err);
-    if (!rc) rc = inputs_read_files(&g, PLAN_APPLY, in->files, err);
-    if (!rc && in->text.n)
-        rc = manifests_parse("manifests", in->text, inputs_take_manifest, &g, err);
-    if (!rc) rc = inputs_read_names(&g, PLAN_DRAIN, in->drained, err);
-    if (!rc) rc = inputs_read_names(&g, PLAN_LOSE_NODE, in->lost_nodes, err);
-    if (!rc) rc = inputs_read_names(&g, PLAN_LOSE_ZONE, in->lost_zones, err);
-    if (!rc && !g.writes.len)
-        rc = error_set(err, E_INVALID,
-                       "there is nothing to plan: give manifests, objects to delete, or nodes");
-    request.writes = (const struct plan_write *)g.writes.data;
-    request.count = g.writes.len / sizeof *request.writes;
-    if (!rc) rc = plan_run(source, &request, report, err);
+    struct gathering g = {in,
+                          in->request,
+                          source,
+                          {.types = source->types, .count = source->type_count},
+                          .memory = arena_new(),
+                          .locator = {origins_find}};
+    struct accepted accepted = {.memory = g.memory};
+    int rc = inputs_gather(&g, err);
+    if (!rc) rc = inputs_read_accepted(&g, &accepted, err);
+    g.request.writes = (const struct plan_write *)g.writes.data;
+    g.request.count = g.writes.len / sizeof *g.request.writes;
+    g.request.accepted = &accepted;
+    g.request.locator = &g.locator;
+    if (!rc) rc = plan_run(source, &g.request, report, err);
     buf_free(&g.writes);
+    mem_free(g.directories.items);
     arena_free(g.memory);
     return rc;
 }

@@ -4,7 +4,7 @@
 #include "base/printable.h"
 #include "history/diagnosis/window/objects.h"
 
-enum { NAMES_SHOWN = 12 };
+enum { NAMES_SHOWN = 12, MEMBERS_SHOWN = 5 };
 
 struct plan_page {
     struct buf *out;
@@ -67,24 +67,86 @@ static void plan_put_cause(struct plan_page page, struct mp cause)
     if (!field.n) buf_printf(page.out, " is %.*s", STR_ARGS(value_str(cause, "action")));
 }
 
-static void plan_put_consequence(struct plan_page page, struct mp c)
+static void plan_put_time(struct plan_page page, struct mp c)
+{
+    struct str when = value_str(c, "when");
+    bool is_run = mp_is(mp_path(c, "object.kind"), "CronJob") && str_is(when, "restart");
+    if (!str_is(when, "now"))
+        buf_printf(page.out, " at the next %.*s", STR_ARGS(is_run ? STR("run") : when));
+}
+
+static void plan_put_detail(struct plan_page page, const char *label, struct str text)
+{
+    if (!text.n) return;
+    buf_printf(page.out, "%s%s", page.is_markdown ? "\n  - " : "\n  ", label);
+    plan_put_quoted(page, "%.*s", STR_ARGS(text));
+}
+
+static void plan_put_members(struct plan_page page, struct mp report, struct mp members)
 {
     const char *indent = page.is_markdown ? "\n  - " : "\n  ";
-    struct str when = value_str(c, "when"), message = value_str(c, "message");
+    for (unsigned i = 1; i < members.count && i <= MEMBERS_SHOWN; i++) {
+        struct mp c = mp_at(mp_get(report, "consequences"), (uint32_t)mp_i64(mp_at(members, i), 0));
+        buf_printf(page.out, "%sAlso", indent);
+        plan_put_time(page, c);
+        buf_puts(page.out, ": ");
+        plan_put_quoted(page, "%.*s", STR_ARGS(value_str(c, "text")));
+    }
+    if (members.count > MEMBERS_SHOWN + 1)
+        buf_printf(page.out, "%sAnd %u more (see -o json)", indent,
+                   members.count - MEMBERS_SHOWN - 1);
+}
+
+static void plan_put_entry(struct plan_page page, struct mp report, struct mp finding)
+{
+    struct mp members = mp_get(finding, "consequences"), severity = mp_get(finding, "severity"),
+              c = mp_at(mp_get(report, "consequences"), (uint32_t)mp_i64(mp_at(members, 0), 0));
     buf_printf(page.out, "%s%s", page.is_markdown ? "- **" : "",
-               mp_is(mp_get(c, "severity"), "harm") ? "HARM" : "Warning");
-    if (!str_is(when, "now"))
-        buf_printf(page.out, " at the next %.*s",
-                   STR_ARGS(mp_is(mp_path(c, "object.kind"), "CronJob") && str_is(when, "restart")
-                                ? STR("run")
-                                : when));
+               mp_is(severity, "harm")      ? "HARM"
+               : mp_is(severity, "warning") ? "Warning"
+                                            : "Accepted");
+    plan_put_time(page, c);
     buf_puts(page.out, page.is_markdown ? ":** " : ": ");
     plan_put_quoted(page, "%.*s", STR_ARGS(value_str(c, "text")));
-    if (message.n) buf_puts(page.out, indent);
-    if (message.n) plan_put_quoted(page, "%.*s", STR_ARGS(message));
-    if (mp_get(c, "cause").type) buf_puts(page.out, indent);
-    if (mp_get(c, "cause").type) plan_put_cause(page, mp_get(c, "cause"));
-    buf_puts(page.out, "\n\n");
+    plan_put_detail(page, "", value_str(c, "message"));
+    if (mp_get(c, "cause").type) {
+        buf_puts(page.out, page.is_markdown ? "\n  - " : "\n  ");
+        plan_put_cause(page, mp_get(c, "cause"));
+    }
+    plan_put_members(page, report, members);
+    plan_put_detail(page, "Reason: ", value_str(c, "accepted.reason"));
+    plan_put_detail(page, "Until: ", value_str(c, "accepted.until"));
+    plan_put_detail(page, "It was accepted only until: ", value_str(c, "expired.until"));
+    plan_put_detail(page, "To accept: ", value_str(finding, "accept"));
+}
+
+void plan_put_finding(struct mp report, struct mp finding, struct buf *out)
+{
+    plan_put_entry((struct plan_page){.out = out}, report, finding);
+}
+
+static void plan_put_findings(struct plan_page page, struct mp report)
+{
+    bool has_open = false;
+    mp_path_each(it, report, "findings") {
+        plan_put_entry(page, report, it.value);
+        buf_puts(page.out, "\n\n");
+        has_open |= mp_get(it.value, "accept").type != MP_END;
+    }
+    if (has_open && mp_get(report, "acceptIn").type) {
+        buf_puts(page.out, "To accept a finding, add its line to ");
+        plan_put_quoted(page, "%.*s", STR_ARGS(value_str(report, "acceptIn")));
+        buf_puts(page.out, " and fill in the reason. You can also give it an end, as in \"until: "
+                           "2030-12-31\".\n\n");
+    }
+    mp_path_each(it, report, "unmatched") {
+        buf_puts(page.out, page.is_markdown ? "- **Matches nothing:** " : "Matches nothing: ");
+        plan_put_quoted(page, "%.*s:%d", STR_ARGS(value_str(it.value, "file")),
+                        (int)value_int(it.value, "line", 0));
+        buf_puts(page.out, " accepts ");
+        plan_put_quoted(page, "%.*s", STR_ARGS(value_str(it.value, "id")));
+        buf_puts(page.out, "\n\n");
+    }
 }
 
 static void plan_put_counts(struct mp changes, struct buf *out)
@@ -115,11 +177,13 @@ void plan_put_report(struct mp report, bool as_markdown, struct buf *out)
     if (warnings)
         buf_printf(&verdict, ", %s %d warning%s", harm ? "and" : "but", warnings,
                    warnings == 1 ? "" : "s");
+    if (mp_get(report, "accepted").type)
+        buf_printf(&verdict, ", apart from %d accepted", (int)value_int(report, "accepted", 0));
     if (mp_get(report, "truncated").type)
         buf_puts(&verdict, "; there are more than this report lists");
     if (as_markdown) buf_printf(out, "### %s\n\n", verdict.data);
     plan_put_counts(mp_get(report, "changes"), out);
-    mp_path_each(it, report, "consequences") plan_put_consequence(page, it.value);
+    plan_put_findings(page, report);
     if (mp_get(report, "deleted").count) {
         buf_puts(out, "Deleted");
         plan_put_names(page, mp_get(report, "deleted"), ", ");

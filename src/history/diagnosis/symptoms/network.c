@@ -198,11 +198,22 @@ static bool text_names_port(struct str text, struct str service, struct mp port,
     return !is_strict && text_names(text, str_of(number + 1));
 }
 
+/* Returns whether the port of one version of a Service is in the other. Of a number with two protocols, the client may
+ * need either. */
+static bool port_is_shared(const struct object *own, const struct object *other, struct mp port)
+{
+    mp_path_each(it, object_root(own), "spec.ports")
+        if (mp_same(mp_get(it.value, "port"), mp_get(port, "port")) &&
+            service_find_port(other, it.value).type)
+            return true;
+    return mp_is(object_field(other, "spec.type"), "ExternalName");
+}
+
 /* Returns like can_reach, or NO_PORT. The client needs each port that it writes after the Service's name. If there is
  * none, it needs any port that its text has, or else any of the earlier ports, as the default of its protocol. */
 enum { NO_PORT = -2 };
 static int can_use(struct window *w, struct endpoint client, struct str text, struct timeline *t,
-                   uint64_t revision)
+                   uint64_t revision, struct mp *lost)
 {
     enum { STRICT, ANYWHERE, EARLIER, LEVELS };
     const struct object *service = timeline_at(w, t, revision),
@@ -215,13 +226,18 @@ static int can_use(struct window *w, struct endpoint client, struct str text, st
         mp_path_each(it, object_root(old), "spec.ports") {
             if (level != EARLIER && !text_names_port(text, t->name, it.value, level == STRICT))
                 continue;
-            if (is_headless || service_has_port(service, value_int(it.value, "port", 0))) continue;
+            if (is_headless || port_is_shared(old, service, it.value)) continue;
+            *lost = it.value;
             if (level == STRICT) return NO_PORT;
             is_found = true;
         }
         mp_path_each(it, object_root(service), "spec.ports") {
-            if (level == EARLIER ? !service_has_port(old, value_int(it.value, "port", 0))
-                                 : !text_names_port(text, t->name, it.value, level == STRICT))
+            bool is_old = port_is_shared(service, old, it.value),
+                 has_new_protocol =
+                     !is_old && service_has_port(old, value_int(it.value, "port", 0));
+            if (level == EARLIER ? !is_old
+                                 : has_new_protocol ||
+                                       !text_names_port(text, t->name, it.value, level == STRICT))
                 continue;
             doc_auto struct doc *port = record_doc(FIELD_ARRAY(NULL, FIELD_VALUE(NULL, it.value)));
             int own = has_policies ? can_reach_ports(w, client, t, doc_root(port), revision) : 1;
@@ -271,12 +287,19 @@ void compare_connections(struct symptoms *all, struct timeline *workload)
         if (service_selects((*t)->present, new.pod)) continue;
         needs_names = true;
         if (timeline_at(w, *t, PAIR_AFTER)) {
-            int now = can_use(w, new, buf_str(&text), *t, PAIR_AFTER);
+            struct mp lost = {0}, unused;
+            int now = can_use(w, new, buf_str(&text), *t, PAIR_AFTER, &lost);
             if (now == 1 || now == -1 ||
-                (workload->first && !can_use(w, old, buf_str(&earlier), *t, PAIR_BEFORE)))
+                (workload->first && !can_use(w, old, buf_str(&earlier), *t, PAIR_BEFORE, &unused)))
                 continue;
-            s.text = "loses a port that is used by";
-            if (!now) connection_fails(&s, *t, "cannot be reached by the pods of");
+            s.text = window_printf(w, "loses its port %d/%.*s, which is used by",
+                                   (int)value_int(lost, "port", 0), STR_ARGS(port_protocol(lost)));
+            if (now)
+                s.fields = PORT_FIELDS;
+            else
+                connection_fails(&s, *t, "cannot be reached by the pods of");
+            window_each_server(server, w, *t, PAIR_AFTER)
+                timelines_add(&s.affected, server->workload);
         }
         /* The symptom is minor if the connection cannot have been in use. */
         const struct object *endpoints =

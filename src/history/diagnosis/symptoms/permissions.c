@@ -1,6 +1,7 @@
 /* Checks that the ServiceAccounts of workloads, and the users whose requests are denied, keep their permissions. */
 #include "api/auth/roles/rbac.h"
 #include "history/diagnosis/symptoms/finders.h"
+#include "proto/object/named.h"
 
 #include <inttypes.h>
 
@@ -39,7 +40,7 @@ struct loss_search {
     struct str ns;
     uint64_t since;
     unsigned count;
-    bool is_exhaustive; /* A plan must not overlook a loss at the end of a large role. */
+    bool is_exhaustive; /* A loss at the end of a large role must not be overlooked. */
     int64_t attempts, last_attempt_ms; /* The denied requests for the permission that was lost. */
     struct symptom *out;
 };
@@ -84,16 +85,18 @@ static struct str account_user(struct window *w, const struct timeline *t)
     return str_of(window_printf(w, ACCOUNT_PREFIX "%.*s:%.*s", STR_ARGS(t->ns), STR_ARGS(t->name)));
 }
 
-/* `t` is as for check_permissions. The result is valid as long as `groups`. */
-static struct rbac_user user_of(struct window *w, const struct timeline *t,
-                                struct record_list *groups)
+/* `t` is as for check_permissions. The result is valid as long as the window. */
+static struct rbac_user user_of(struct window *w, const struct timeline *t)
 {
-    bool is_account = t->kind == kind_serviceaccount;
-    const char *ns_group = window_printf(w, "system:serviceaccounts:%.*s", STR_ARGS(t->ns));
-    record_list_add(groups, FIELD_TEXT(NULL, "system:authenticated"));
-    record_list_add(groups, FIELD_IF(is_account, FIELD_TEXT(NULL, "system:serviceaccounts")));
-    record_list_add(groups, FIELD_IF(is_account, FIELD_TEXT(NULL, ns_group)));
-    return (struct rbac_user){is_account ? account_user(w, t) : t->name, record_list_end(groups)};
+    buf_auto struct buf name = BUF_INIT, groups = BUF_INIT;
+    struct rbac_user user = {.name = t->name};
+    if (t->kind == kind_serviceaccount)
+        user.name =
+            str_of(arena_text(w->arena, rbac_account_user(t->ns, t->name, &name, &groups).name));
+    else
+        record_write(&groups, FIELD_ARRAY(NULL, FIELD_TEXT(NULL, "system:authenticated")));
+    user.groups = mp_whole(arena_text(w->arena, buf_str(&groups)), groups.len);
+    return user;
 }
 
 struct rule_search {
@@ -121,10 +124,9 @@ bool account_has_rule_for(struct symptoms *all, const struct timeline *account, 
                           struct str resource)
 {
     struct window *w = all->window;
-    record_list_auto struct record_list groups = {0}, none = {0};
-    struct rbac_user user = user_of(w, account, &groups);
+    struct rbac_user user = user_of(w, account);
     struct rule_search s = {group, resource, .is_found = false};
-    if (!resource.n) user.groups = record_list_end(&none);
+    if (!resource.n) user.groups = (struct mp){0};
     rbac_each_rule(table_at(all, w->end.revision), &user, account->ns, see_named_resource, &s);
     return s.is_found;
 }
@@ -132,11 +134,9 @@ bool account_has_rule_for(struct symptoms *all, const struct timeline *account, 
 bool account_keeps_permissions(struct symptoms *all, const struct timeline *account,
                                uint64_t before, uint64_t after)
 {
-    record_list_auto struct record_list groups = {0};
     struct symptom lost = {0};
-    struct loss_search s = {
-        all->window, table_at(all, after),  user_of(all->window, account, &groups),
-        account->ns, .is_exhaustive = true, .out = &lost};
+    struct loss_search s = {all->window, table_at(all, after),  user_of(all->window, account),
+                            account->ns, .is_exhaustive = true, .out = &lost};
     rbac_each_rule(table_at(all, before), &s.user, s.ns, see_rule, &s);
     s.ns = ALL_NAMESPACES;
     rbac_each_rule(table_at(all, before), &s.user, s.ns, see_rule, &s);
@@ -175,13 +175,12 @@ static bool check_permissions(struct symptoms *all, struct timeline *t, uint64_t
                               uint64_t after, struct symptom *out)
 {
     struct window *w = all->window;
-    record_list_auto struct record_list groups = {0};
     struct loss_search s = {w, table_at(all, after_aggregation(w, after)), .since = before,
                             .out = out};
     const struct user_change *u = w->changes;
     while (u->event && u->event->revision > before + 1) u++;
     bool is_account = t->kind == kind_serviceaccount;
-    s.user = user_of(w, t, &groups);
+    s.user = user_of(w, t);
     s.ns = u->of && u->of->ns.n ? u->of->ns : t->ns;
     out->minor = true;
     out->message = (struct str){0};
@@ -257,24 +256,80 @@ static struct timeline *token_account(struct window *w, struct timeline *t, uint
     return pod.type == MP_MAP && has_token ? account : NULL;
 }
 
+enum { LOSSES_NAMED = 6 };
+struct loss_list {
+    struct symptoms *all;
+    const struct rbac *later;
+    struct rbac_user user;
+    struct str ns;
+    struct map seen;
+    struct buf text;
+};
+
+/* Nobody can use a permission for a resource that the cluster does not serve. The exceptions are these verbs, which
+ * Kubernetes checks for names such as "users" and "signers". */
+static bool access_is_usable(const struct symptoms *all, const struct rbac_access *a)
+{
+    return a->path.p || str_is_one_of(a->verb, "impersonate|approve|sign|attest") ||
+           all->serves(all->ctx, a->group, a->resource);
+}
+
+static bool list_access(void *list, const struct rbac_access *granted)
+{
+    struct loss_list *l = list;
+    struct rbac_access a = *granted;
+    if (!a.path.p) a.ns = l->ns;
+    if (rbac_allows(l->later, &l->user, &a, NULL) || !access_is_usable(l->all, &a)) return true;
+    const char *text = window_printf(l->all->window, "%.*s %.*s%s%.*s", STR_ARGS(a.verb),
+                                     STR_ARGS(a.path.p ? a.path : a.resource),
+                                     a.subresource.n ? "/" : "", STR_ARGS(a.subresource));
+    if (!map_put(&l->seen, text, strlen(text), l) && l->seen.count <= LOSSES_NAMED)
+        buf_printf(&l->text, "%s%s", l->text.len ? ", " : "it may no longer ", text);
+    return l->seen.count < ACCESSES_MAX;
+}
+
+static bool list_rule(void *list, const struct rbac_rule *rule)
+{
+    return rbac_rule_each(rule, list_access, list);
+}
+
+/* Returns whether a container's image, command or arguments differ, so that it may need other permissions. */
+static bool program_differs(struct mp before, struct mp after)
+{
+    pod_each_container(it, mp_get(before, "spec")) {
+        struct mp now = named_container(mp_get(after, "spec"), value_str(it.value, "name"));
+        for (struct str rest = STR("image|command|args"), key; str_split(&rest, '|', &key);)
+            if (!mp_same(mp_get_str(it.value, key), mp_get_str(now, key))) return true;
+    }
+    return false;
+}
+
 void compare_permissions(struct symptoms *all, struct timeline *workload, struct str ns)
 {
     struct window *w = all->window;
     struct timeline *old = token_account(w, workload, PAIR_BEFORE),
                     *new = token_account(w, workload, PAIR_AFTER);
     if (!old) return;
-    record_list_auto struct record_list old_groups = {0}, new_groups = {0};
-    struct symptom lost = {SYMPTOM_PERMISSIONS, workload,
-                           .text = "loses permissions that it had through", .named = old};
     /* A pod that gives up its token is taken not to miss what every ServiceAccount may do. */
     if (!new) new = window_timeline(w, kind_serviceaccount, workload->ns, STR("*"));
-    const struct rbac_user user = user_of(w, old, &old_groups);
-    struct loss_search s = {w,  table_at(all, PAIR_AFTER), user_of(w, new, &new_groups),
-                            ns, .is_exhaustive = true,     .out = &lost};
-    rbac_each_rule(table_at(all, PAIR_BEFORE), &user, ns, see_rule, &s);
-    if (!lost.message.n) return;
-    if (!str_eq(ns, workload->ns))
-        lost.message = str_of(window_printf(w, "%s in %.*s", lost.message.p,
-                                            STR_ARGS(ns.n ? ns : STR("all namespaces"))));
-    symptoms_add(all, &lost);
+    const struct rbac_user user = user_of(w, old);
+    struct loss_list l = {all, table_at(all, PAIR_AFTER), user_of(w, new), .ns = ns};
+    rbac_each_rule(table_at(all, PAIR_BEFORE), &user, ns, list_rule, &l);
+    if (l.seen.count > LOSSES_NAMED)
+        buf_printf(&l.text, " and %zu more", l.seen.count - LOSSES_NAMED);
+    if (l.text.len && !str_eq(ns, workload->ns))
+        buf_printf(&l.text, " in %.*s", STR_ARGS(ns.n ? ns : STR("all namespaces")));
+    bool is_replaced = l.text.len && program_differs(timeline_template(w, workload, PAIR_BEFORE),
+                                                     timeline_template(w, workload, PAIR_AFTER));
+    if (l.text.len)
+        symptoms_add(
+            all, &(struct symptom){
+                     SYMPTOM_PERMISSIONS, workload,
+                     .text = is_replaced
+                                 ? "runs another program, and loses permissions that it had through"
+                                 : "loses permissions that it had through",
+                     .named = old, .message = str_of(arena_text(w->arena, buf_str(&l.text))),
+                     .minor = is_replaced});
+    map_free(&l.seen);
+    buf_free(&l.text);
 }

@@ -40,7 +40,8 @@ bool check_routing_fields(struct symptoms *all, struct timeline *t, uint64_t bef
                           struct symptom *out)
 {
     struct window *w = all->window;
-    if (!before) return false;
+    /* Any such change is a suspect once something has failed, whereas a plan names only losses (route_losses.c). */
+    if (!before || window_is_pair(w)) return false;
     const struct object *old = timeline_at(w, t, before), *new = timeline_at(w, t, after);
     if (!old || !new) return false;
     struct mp was = object_field(old, "spec"), is = object_field(new, "spec");
@@ -99,6 +100,10 @@ bool check_service_route(struct symptoms *all, struct timeline *t, uint64_t befo
             return route_fails(out, false, text);
         }
     }
+    /* A workload that takes the place of deleted ones has only been renamed. */
+    bool is_renamed = window_is_pair(w);
+    window_each_server(server, w, t, before) is_renamed &= !timeline_at(w, server->workload, after);
+    if (is_renamed) joined = NULL;
     out->named = joined;
     return joined ? route_fails(out, true, "now sends requests to the pods of")
                   : check_routing_fields(all, t, before, after, out);

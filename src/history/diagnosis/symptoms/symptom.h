@@ -35,6 +35,8 @@ struct symptom {
     /* The change that directly produced the symptom, if that is known without a diagnosis, and how it is known. */
     struct object_change *trigger;
     const char *evidence, *sentence;
+    const char *
+        fields; /* In a plan, these fields take the place of those of the reason, unless this is NULL. */
     struct timelines affected; /* The workloads behind a Service, or those that lost something. */
     int64_t ready, wanted;     /* The numbers of endpoints at the worst point. */
     unsigned times;
@@ -57,6 +59,9 @@ struct symptoms {
     struct map examined;     /* The namespaces whose symptoms have been found. */
     struct timelines logged; /* If it has Services, find_blocked_connections checks only those. */
     struct map role_tables;  /* The cache of permissions.c. */
+    /* A plan sets this function, which returns whether the cluster serves a resource. Each name may be "*". */
+    bool (*serves)(void *ctx, struct str group, struct str resource);
+    void *ctx;
     struct timeline *last_client; /* The cache of network.c. */
     unsigned depth;               /* How many verdicts are waiting for that of another symptom. */
 };
@@ -107,6 +112,10 @@ void compare_by_checks(struct symptoms *all, struct timeline *t);
 void compare_new_service(struct symptoms *all, struct timeline *service);
 void compare_links(struct symptoms *all, struct timeline *t);
 void compare_clients(struct symptoms *all, struct timeline *service);
+/* Finds what the Service, Ingress or route no longer offers, whether or not a client is known. */
+void compare_routes(struct symptoms *all, struct timeline *t);
+/* Finds the addresses and DNS settings of a client that no longer lead to a Service. */
+void compare_addresses(struct symptoms *all, struct timeline *workload);
 void compare_connections(struct symptoms *all, struct timeline *workload);
 void compare_permissions(struct symptoms *all, struct timeline *workload, struct str ns);
 
@@ -126,6 +135,17 @@ struct symptom *symptoms_add(struct symptoms *all, const struct symptom *observa
 #define pod_each_port(it, pod)                                                                     \
     mp_path_each(container, pod, "spec.containers")                                                \
         mp_path_each(it, container.value, "ports")
+static inline struct str port_protocol(struct mp port)
+{
+    struct str protocol = value_str(port, "protocol");
+    return protocol.n ? protocol : STR("TCP");
+}
+/* The fields by which a Service loses a port. */
+#define PORT_FIELDS "ports.port|ports.protocol"
+/* Returns the address of the Service's load balancer, or an empty string. */
+struct str service_external_address(const struct object *service);
+/* Returns the Service's port with the number and protocol of this one, or MP_END. */
+struct mp service_find_port(const struct object *service, struct mp port);
 /* Returns whether the `targetPort` of a Service refers to this port of a container. */
 static inline bool port_is_target(struct mp port, struct mp target)
 {

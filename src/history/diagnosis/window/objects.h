@@ -112,10 +112,13 @@ void timelines_add(struct timelines *set, struct timeline *t);
 
 /* Adds the ConfigMaps and Secrets that a pod refers to. */
 void pod_add_configs(struct window *w, struct mp pod, struct str ns, struct timelines *out);
-/* Appends the commands, arguments, probes and variables of a pod's containers, and the contents of its ConfigMaps. If
- * `with_secrets` is set, the contents of its Secrets follow. */
+/* Appends the commands, arguments, probes and variables of a pod's containers, and the keys of ConfigMaps that they
+ * read. If `with_secrets` is set, those of Secrets follow. */
 void pod_put_text(struct window *w, struct mp pod, struct str ns, uint64_t revision,
                   bool with_secrets, struct buf *out);
+/* Appends the same text without Secrets, but with "NAME=" before the value of each variable and key. */
+void pod_put_settings(struct window *w, struct mp pod, struct str ns, uint64_t revision,
+                      struct buf *out);
 /* How a pod receives a key: `at_start` of a container, or `live` in a mounted file. `mentioned` means that the pod's
  * text refers to the variable or file. */
 struct key_use {

@@ -2,8 +2,7 @@
 
 #include "history/diagnosis/window/words.h"
 
-/* Removes the first key from a path, with the subscripts of lists before it. Returns false if there is none. */
-static bool path_next_key(struct str *rest, struct str *key)
+bool path_next_key(struct str *rest, struct str *key)
 {
     struct str subscript;
     while (str_starts(*rest, "[") && !str_starts(*rest, "[\"")) str_split(rest, ']', &subscript);

@@ -3,6 +3,8 @@
 
 #include "base/str.h"
 
+/* Removes the first key from a path, with the subscripts of lists before it. Returns false if there is none. */
+bool path_next_key(struct str *rest, struct str *key);
 /* Returns the place, from 1 on, of the first of these fields that the path leads through, or 0. `fields` may be NULL,
  * and "|" separates them. A field is one or more whole keys, as "containers.env" is in "spec.containers[name=a].env".
  * A key with dots, such as that of a label, is known by its part before the first dot. */

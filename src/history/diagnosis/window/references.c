@@ -26,28 +26,55 @@ void pod_add_configs(struct window *w, struct mp pod, struct str ns, struct time
     references_each_config(mp_get(pod, "spec"), add_config, &(struct config_search){w, ns, out});
 }
 
-void pod_put_text(struct window *w, struct mp pod, struct str ns, uint64_t revision,
-                  bool with_secrets, struct buf *out)
+static void put_setting(struct str name, struct mp value, struct buf *out)
+{
+    if (name.n && value.type == MP_STR) buf_printf(out, "%.*s=", STR_ARGS(name));
+    value_put_text(value, out);
+}
+
+/* A pod that reads one key of a ConfigMap knows nothing of the others. */
+static void put_config(struct window *w, struct mp pod, struct timeline *t, uint64_t revision,
+                       bool has_names, struct buf *out)
+{
+    const struct object *o = timeline_at(w, t, revision);
+    mp_path_each(it, t->kind == kind_secret ? object_contents(w, o) : object_root(o), "data") {
+        struct key_use use = pod_key_use(pod, false, STR(""), t, it.key);
+        if (!use.at_start && !use.live) continue;
+        if (t->kind != kind_secret)
+            put_setting(has_names ? it.key : STR(""), it.value, out);
+        else if (base64_decode(mp_str(it.value), out)) /* Any other value names no object. */
+            buf_putc(out, '\n');
+    }
+}
+
+static void put_text(struct window *w, struct mp pod, struct str ns, uint64_t revision,
+                     bool with_secrets, bool has_names, struct buf *out)
 {
     struct timelines configs = {0};
     pod_each_container(c, mp_get(pod, "spec")) {
         mp_each(it, c.value)
             if (text_has(it.key, "command|args|Probe|lifecycle|workingDir"))
                 value_put_text(it.value, out);
-        mp_path_each(it, c.value, "env") value_put_text(mp_get(it.value, "value"), out);
+        mp_path_each(it, c.value, "env")
+            put_setting(has_names ? value_str(it.value, "name") : STR(""),
+                        mp_get(it.value, "value"), out);
     }
     pod_add_configs(w, pod, ns, &configs);
-    for (unsigned i = 0; i < configs.count && out->len < TEXT_MAX; i++) {
-        const struct object *o = timeline_at(w, configs.items[i], revision);
-        if (configs.items[i]->kind != kind_secret) {
-            value_put_text(object_field(o, "data"), out);
-        } else if (with_secrets) {
-            mp_path_each(it, object_contents(w, o), "data") {
-                /* A value that cannot be decoded names no other object. */
-                if (base64_decode(mp_str(it.value), out)) buf_putc(out, '\n');
-            }
-        }
-    }
+    for (unsigned i = 0; i < configs.count && out->len < TEXT_MAX; i++)
+        if (with_secrets || configs.items[i]->kind != kind_secret)
+            put_config(w, pod, configs.items[i], revision, has_names, out);
+}
+
+void pod_put_text(struct window *w, struct mp pod, struct str ns, uint64_t revision,
+                  bool with_secrets, struct buf *out)
+{
+    put_text(w, pod, ns, revision, with_secrets, false, out);
+}
+
+void pod_put_settings(struct window *w, struct mp pod, struct str ns, uint64_t revision,
+                      struct buf *out)
+{
+    put_text(w, pod, ns, revision, false, true, out);
 }
 
 /* --- Services --- */

@@ -113,6 +113,10 @@ void window_open(struct window *w);
  * their objects must have higher ones. */
 enum { PAIR_BEFORE = 1, PAIR_AFTER = 2 };
 void window_open_pair(struct window *w);
+static inline bool window_is_pair(const struct window *w)
+{
+    return !w->describer;
+}
 /* Adds an object that is in at least one of the states. */
 struct timeline *window_put_pair(struct window *w, struct object *before, struct object *after);
 /* Loads a namespace, or all of them if `ns` is empty. */

@@ -1,0 +1,246 @@
+/* Charts often leave a Secret to a Job or an operator that they bring along. The fork cannot run those programs. So it
+ * assumes such an object, with a warning, and the plan goes on to whatever lies behind it. */
+#include "change/plan/planner.h"
+
+#include "api/auth/roles/rbac.h"
+#include "kube/references/references.h"
+#include "proto/object/named.h"
+
+/* A workload of the change whose pods have started, with the permissions of that time. A hook's may be gone later. */
+struct program {
+    const struct plan_step *step;
+    const struct rbac *roles;
+    struct rbac_user user;
+    struct program *next;
+};
+
+struct supply {
+    const struct plan_step
+        *by; /* It is NULL if the team has accepted that the object is missing. */
+};
+
+static void supplies_free_roles(void *roles)
+{
+    rbac_free(roles);
+}
+
+static const struct rbac *supplies_read_roles(struct planner *p)
+{
+    struct rbac *roles = rbac_new();
+    arena_on_free(p->memory, roles, supplies_free_roles);
+    world_each_kind(kind, p->changed->world)
+        if (rbac_holds(kind))
+            world_each(a, p->changed->world, kind, NULL) rbac_put(roles, a->object);
+    return roles;
+}
+
+static struct rbac_user supplies_user(struct planner *p, const struct object *workload)
+{
+    buf_auto struct buf name = BUF_INIT, groups = BUF_INIT;
+    struct rbac_user user = rbac_account_user(
+        istr_str(workload->id->ns), pod_account(object_pod_template(workload)), &name, &groups);
+    return (struct rbac_user){str_of(arena_text(p->memory, user.name)),
+                              plan_keep(p, FIELD_VALUE(NULL, user.groups))};
+}
+
+static bool program_may(const struct program *program, const char *verb, struct object_key k)
+{
+    struct str group = str_of(k.kind->key), resource;
+    str_split(&group, '.', &resource);
+    const struct rbac_access access = {str_of(verb), .group = group, .resource = resource,
+                                       .ns = istr_str(k.ns), .name = k.name};
+    return rbac_allows(program->roles, &program->user, &access, NULL);
+}
+
+static const struct program *supplies_find_allowed(struct planner *p, const char *verb,
+                                                   struct object_key k)
+{
+    const struct program *program = p->programs;
+    while (program && !program_may(program, verb, k)) program = program->next;
+    return program;
+}
+
+bool supplies_may(struct planner *p, const char *verb, struct object_key k)
+{
+    return supplies_find_allowed(p, verb, k);
+}
+
+/* --- signs that an object will be created --- */
+
+#define OUTPUT_WORDS "secret|secrets|target"
+
+static bool supplies_is_about_output(struct str key, struct mp value)
+{
+    if (!str_is(key, "args") && !str_is(key, "command")) return text_has_phrase(key, OUTPUT_WORDS);
+    mp_each(it, value)
+        if (text_has_phrase(mp_str(it.value), OUTPUT_WORDS)) return true;
+    return false;
+}
+
+/* Returns whether the name is in a field, or next to an argument, that speaks of a Secret or of a target. */
+static bool supplies_names_output(struct mp value, struct str name, bool is_output)
+{
+    mp_each(it, value) {
+        /* These fields name what the object reads or selects. */
+        if (text_has_phrase(it.key, "env|volume|volumes|selector|labels|pull secrets")) continue;
+        if (supplies_names_output(it.value, name,
+                                  is_output || supplies_is_about_output(it.key, it.value)))
+            return true;
+    }
+    return is_output && text_names(mp_str(value), name);
+}
+
+/* Operators name what they create after the custom resource, as "db-app" after "db". */
+static bool supplies_has_operator(struct planner *p, const struct plan_step *s, struct object_key k)
+{
+    struct world *w = p->changed->world;
+    if (k.name.n <= s->key.name.n || k.name.p[s->key.name.n] != '-' ||
+        memcmp(k.name.p, s->key.name.p, s->key.name.n) != 0)
+        return false;
+    struct program operator= {.roles = supplies_read_roles(p)};
+    world_each_kind(kind, w)
+        if (kind_is_workload(kind) && !kind_has(kind, KIND_REVISION))
+            world_each(a, w, kind, NULL) {
+                operator.user = supplies_user(p, a->object);
+                if (program_may(&operator, "create", k) && program_may(&operator, "watch", s->key))
+                    return true;
+            }
+    return false;
+}
+
+static bool supplies_names(struct planner *p, const struct plan_step *s, struct object_key k)
+{
+    if (!s->has_effect || s->key.ns != k.ns || s->verb >= PLAN_DELETE) return false;
+    if (!s->key.kind->custom && !(s->key.kind == kind_job && s->has_run)) return false;
+    if (supplies_names_output(mp_get(s->manifest, "spec"), k.name, false)) return true;
+    return s->key.kind->custom &&
+           ((text_has(str_of(s->type.kind), "Secret") && str_eq(s->key.name, k.name)) ||
+            supplies_has_operator(p, s, k));
+}
+
+const struct plan_step *supplies_find(struct planner *p, struct object_key k)
+{
+    plan_each_step(s, p)
+        if (supplies_names(p, s, k)) return s;
+    /* A permission alone says little about a name that the user has chosen, or an object that the change deletes. */
+    doc_auto struct doc *name = record_doc(FIELD_TEXT(NULL, k.name));
+    bool needs_name = !kind_has(k.kind, KIND_CONFIG) || steps_find_effective(p, k) ||
+                      mp_has_part(p->request->helm.values, doc_root(name));
+    for (const struct program *program = p->programs; program; program = program->next)
+        if (program_may(program, "create", k) &&
+            (!needs_name ||
+             supplies_names_output(mp_get(program->step->manifest, "spec"), k.name, false)))
+            return program->step;
+    return NULL;
+}
+
+bool supplies_assume(struct planner *p, struct object_key k, const struct object *o)
+{
+    if (!p->is_changing || !kind_has(k.kind, KIND_CONFIG)) return false;
+    /* A chart may create an empty object for its program to fill. */
+    if (o) {
+        const struct program *program = steps_find_effective(p, k) && !object_field(o, "data").count
+                                            ? supplies_find_allowed(p, "update", k)
+                                            : NULL;
+        if (program)
+            plan_note(p, "operators", "%s, which may fill %s", plan_title(p, program->step->key),
+                      plan_title(p, k));
+        return program;
+    }
+    if (plan_map_get(&p->supplied, k)) return true;
+    const struct supply found = {supplies_find(p, k)};
+    if (!found.by && !findings_accept_missing(p, k)) return false;
+    struct supply *kept = arena_new_of(p->memory, struct supply);
+    *kept = found;
+    plan_map_put(p, &p->supplied, k, kept);
+    return true;
+}
+
+/* --- following the fork --- */
+
+/* An init container may create what only the later containers read. */
+static bool supplies_has_started(struct planner *p, const struct census *census,
+                                 const struct plan_step *s)
+{
+    const struct workload *w = plan_map_get(&census->by_key, s->key);
+    const struct object *o = world_find(p->changed->world, s->key);
+    if (!w || !w->pods)
+        return o && (s->key.kind == kind_job || s->key.kind == kind_cronjob) && !(w && w->lacking);
+    if (w->ready || !w->failing) return w->ready;
+    struct str waiting =
+        value_str(mp_at(status_path(w->failing->status, "containerStatuses"), 0), "name");
+    return object_field(w->failing, "spec.initContainers").count &&
+           named_item(object_field(w->failing, "spec.containers"), waiting).type &&
+           !mp_has_text(object_status_root(w->failing), STR("MountVolume"));
+}
+
+/* Returns whether a further program has started. */
+static bool supplies_list_programs(struct planner *p, const struct census *census)
+{
+    const struct rbac *roles = NULL;
+    plan_each_step(s, p) {
+        if (!s->has_effect || s->has_run || s->verb >= PLAN_DELETE || !kind_has_pods(s->key.kind) ||
+            !supplies_has_started(p, census, s))
+            continue;
+        struct program *program = arena_new_of(p->memory, struct program);
+        if (!roles) roles = supplies_read_roles(p);
+        *program = (struct program){
+            s, roles, supplies_user(p, world_find(p->changed->world, s->key)), p->programs};
+        p->programs = program;
+        s->has_run = true;
+    }
+    return roles;
+}
+
+struct supplied_search {
+    struct planner *planner;
+    const struct object *workload;
+};
+
+static void supplies_see_reference(void *search, const struct named_reference *r)
+{
+    const struct supplied_search *s = search;
+    struct planner *p = s->planner;
+    const struct object_key k = {kind_builtin_by_key(str_of(r->resource)), s->workload->id->ns,
+                                 r->name};
+    const struct supply *supply = plan_map_get(&p->supplied, k);
+    if (!supply || world_find(p->changed->world, k) ||
+        mp_bool(mp_get(r->source, "optional"), false))
+        return;
+    const char *message = supply->by ? plan_text(p->memory, "%s may create %.*s",
+                                                 plan_title(p, supply->by->key), STR_ARGS(k.name))
+                                     : NULL;
+    if (message)
+        plan_note(p, "operators", "%s, which may create %.*s", plan_title(p, supply->by->key),
+                  STR_ARGS(k.name));
+    findings_add(p, &(struct consequence){SYMPTOM_CONFIG, object_key_of(s->workload),
+                                          "cannot start its pods until something creates", k,
+                                          str_of(message), .awaits_program = supply->by,
+                                          .missing = plan_title(p, k)});
+}
+
+void supplies_report(struct planner *p)
+{
+    struct world *w = p->changed->world;
+    world_each_kind(kind, w)
+        if (p->supplied.count && kind_has_pods(kind))
+            world_each(a, w, kind, NULL)
+                if (workloads_topmost(w, a->object) == a->object)
+                    references_each(kind->key, object_root(a->object), supplies_see_reference,
+                                    &(struct supplied_search){p, a->object});
+}
+
+const struct census *supplies_settle(struct planner *p)
+{
+    const struct census *census;
+    bool is_waiting;
+    do {
+        simulation_settle(p->changed);
+        census = workloads_count(p, p->changed);
+        is_waiting = false;
+        for (const struct workload *w = census->first; w; w = w->next)
+            is_waiting |= w->failing && w->failing->node;
+    } while (supplies_list_programs(p, census) && is_waiting);
+    supplies_report(p);
+    return census;
+}
