@@ -157,8 +157,14 @@ static bool pod_group_report(struct scheduler *s, struct pod_group *group, uint6
     return fresh && !pod_group_after(group, group->reported_upto);
 }
 
+void scheduler_hold_reports(struct scheduler *s, bool holds)
+{
+    s->holds_reports = holds;
+}
+
 void report_turn(struct scheduler *s, uint64_t now_ms, unsigned left, uint64_t work_end)
 {
+    if (s->holds_reports) return;
     uint64_t allowed = rate_limit_available(&s->commands, now_ms);
     struct report_limits limits = {left < allowed ? left : (unsigned)allowed, STEPS_PER_TURN};
     struct list *all = &s->queue.reporting;

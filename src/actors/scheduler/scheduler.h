@@ -21,6 +21,8 @@ struct scheduler;
 struct scheduler *scheduler_start(struct system *s, enum scoring_strategy strategy);
 /* Frees the scheduler. Call it only when all commands have been answered (system_is_idle), and before world_free. */
 void scheduler_free(struct scheduler *s);
+/* While reports are held, pods are still placed, but those that fit nowhere are not told why. */
+void scheduler_hold_reports(struct scheduler *s, bool holds);
 size_t scheduler_pending(const struct scheduler *s);
 /* Checks the next `slots` slots of the table of pod views, and frees those of pods that are gone. The scheduler does
  * that slowly by itself, but a view may hold values that have been erased. So may the cached selectors

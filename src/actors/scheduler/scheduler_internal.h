@@ -75,6 +75,7 @@ struct scheduler {
     struct pod_finder finder; /* Finds the pods that a PodDisruptionBudget selects. */
     struct coverage coverage;
     struct at_once at_once;
+    bool holds_reports;
     /* While the existing pods are delivered, this caches the `startTime` field of the last status form, because
      * consecutive pods usually share the form. It holds a reference to the form. */
     struct {

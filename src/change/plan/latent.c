@@ -114,6 +114,8 @@ static void latent_run(struct planner *p, enum plan_phase phase, const struct bu
     size_t count = list->len / sizeof(struct trial);
     p->phase = phase;
     for (size_t i = 0; i < count; i++) {
+        simulation_hold_reports(p->unchanged, i + 1 < count);
+        simulation_hold_reports(p->changed, i + 1 < count);
         latent_try((struct trial *)list->data + i, act, SYMPTOM_REFUSED, text);
         if ((count - 1 - i) % (count / BATCHES_MAX + 1)) continue;
         simulation_settle(p->unchanged);

@@ -26,9 +26,9 @@ static struct workload *census_entry(struct planner *p, struct census *c, struct
     return c->first = entry;
 }
 
-static void census_add_pod(struct planner *p, struct census *c, struct world *w, struct object *pod)
+static void census_add_pod(struct planner *p, struct workload *entry, struct world *w,
+                           struct object *pod)
 {
-    struct workload *entry = census_entry(p, c, w, pod);
     struct workload_pod *link = arena_new_of(p->memory, struct workload_pod);
     *link = (struct workload_pod){plan_hold(p, pod), entry->pods};
     entry->pods = link;
@@ -81,8 +81,14 @@ const struct census *workloads_count(struct planner *p, struct simulation *fork)
     struct census *c = arena_new_of(p->memory, struct census);
     struct uid uid;
     arena_on_free(p->memory, c, census_free);
-    world_each(a, w, kind_pod, NULL)
-        if (pod_is_active(a->object)) census_add_pod(p, c, w, a->object);
+    struct workload *last = NULL;
+    world_each(a, w, kind_pod, NULL) {
+        if (!pod_is_active(a->object)) continue;
+        /* Neighbors usually share their body, and with it their owner. */
+        if (!last || last->object->id->kind == kind_pod || last->pods->pod->body != a->object->body)
+            last = census_entry(p, c, w, a->object);
+        census_add_pod(p, last, w, a->object);
+    }
     world_each(a, w, kind_event, NULL) {
         struct mp event = object_root(a->object);
         const struct actor *about = owner_reference_uid(mp_get(event, "involvedObject"), &uid)

@@ -62,6 +62,7 @@ static int plan_for_cluster(struct invocation *c, struct plan_inputs in, struct 
     struct cluster_source cluster = {0};
     int rc = cli_connect(c, err);
     if (rc) return rc;
+    mem_use_huge_pages();
     session_show_progress(c->session, "Reading the cluster");
     rc = cluster_source_open(&cluster, c->session, err);
     cluster.shows_progress = true;

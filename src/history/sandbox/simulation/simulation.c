@@ -58,9 +58,18 @@ struct object *simulation_copy(struct world *w, const struct object *o, struct m
 void simulation_put(struct world *w, struct object *o)
 {
     /* Caches depend on the digests of other kinds, but those of pods would only take much of a plan's time. */
-    if (o->id->kind != kind_pod) object_seal(o);
+    if (o->id->kind != kind_pod && !o->sealed) object_seal(o);
     o->sealed = true;
     world_put(w, o);
+}
+
+static struct subscriber *simulation_start(struct simulation *s, const struct controller *type)
+{
+    struct subscriber *started = controller_start(type, s->system, &controller_times_default);
+    /* A plan reads only Endpoints, which have the same addresses as EndpointSlices. */
+    for (unsigned k = 0; s->options.is_complete && k < COUNT_OF(type->duties); k++)
+        if (str_is(str_of(type->duties[k]), "endpointslice")) type->leave(started, 1U << k);
+    return started;
 }
 
 struct simulation *simulation_new(struct world *w, const struct simulation_options *options)
@@ -77,8 +86,7 @@ struct simulation *simulation_new(struct world *w, const struct simulation_optio
     s->controllers = mem_zalloc(COUNT_OF(simulated) * sizeof(struct subscriber *));
     for (size_t i = 0; i < COUNT_OF(simulated); i++)
         if (options->is_complete || !simulated[i].needs_complete)
-            s->controllers[i] =
-                controller_start(simulated[i].type, s->system, &controller_times_default);
+            s->controllers[i] = simulation_start(s, simulated[i].type);
     if (!options->places_anywhere) s->scheduler = scheduler_start(s->system, LEAST_ALLOCATED);
     s->surroundings = surroundings_new(s);
     return s;
@@ -131,6 +139,11 @@ void simulation_settle(struct simulation *s)
         if (changed != world_changed(s->world, kind_pod)) quiet = 0;
         s->world->time_ms += FIRST_STEP_MS << quiet;
     }
+}
+
+void simulation_hold_reports(struct simulation *s, bool holds)
+{
+    if (s->scheduler) scheduler_hold_reports(s->scheduler, holds);
 }
 
 struct doc *simulation_next_job(const struct object *cron_job, struct mp template)

@@ -50,6 +50,9 @@ void simulation_free(struct simulation *s);    /* `s` may be NULL. */
 bool simulation_is_late(struct simulation *s); /* It also updates is_exhausted. */
 /* Advances the clock until no pod starts or ends any more. */
 void simulation_settle(struct simulation *s);
+/* Explaining a pod that fits nowhere takes a look at every node. A caller that settles many times in a row holds that
+ * back until the last time. */
+void simulation_hold_reports(struct simulation *s, bool holds);
 /* Removes the object without a grace period, as the cluster's own components can. */
 void simulation_remove(struct simulation *s, const struct object *o);
 
