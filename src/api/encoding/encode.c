@@ -10,6 +10,7 @@
 #include "kube/table/table.h"
 #include "proto/codec/json.h"
 #include "proto/object/edit.h"
+#include "proto/object/pod_outline.h"
 #include "proto/record/record.h"
 
 #include <inttypes.h>
@@ -282,6 +283,29 @@ static int encode_item(const struct encoder *e, struct table *t, struct object *
     return 0;
 }
 
+/* The outline of the previous pod, whose body its neighbors usually share. */
+struct last_outline {
+    const struct doc *of;
+    struct doc *body;
+};
+
+/* Returns a new reference to the object, or its outline if the client has asked for that. */
+static struct object *encode_outline(const struct encoder *e, struct object *o,
+                                     struct last_outline *last)
+{
+    if (!e->outlined.n || o->id->kind != kind_pod || !pod_has_outline(o, e->outlined))
+        return object_ref(o);
+    if (last->of != o->body) {
+        doc_unref(last->body);
+        *last = (struct last_outline){o->body, pod_outline_body(o)};
+    }
+    struct object *outline = object_next(o);
+    doc_unref(outline->body);
+    outline->body = doc_ref(last->body);
+    status_replace(&outline->status, pod_outline_status(o));
+    return outline;
+}
+
 /* Objects are scattered in memory, so upcoming ones are prefetched while the current one is written. The function must
  * be inlined, because GCC removes calls to a function that only prefetches. */
 static inline __attribute__((always_inline)) void encode_prefetch(struct object *const *objects,
@@ -305,13 +329,18 @@ int encode_items(const struct encoder *e, struct object *const *objects, size_t 
                  size_t enough, struct buf *json, struct error *err)
 {
     struct table table = {.now_s = encoder_now(e), .without_legacy = e->form.without_legacy};
+    struct last_outline last = {0};
+    int rc = 0;
     for (; *at < count && json->len < enough; (*at)++) {
         encode_prefetch(objects + *at, count - *at);
         if (*at) buf_putc(json, ',');
-        int rc = encode_item(e, &table, objects[*at], json, err);
-        if (rc) return rc;
+        struct object *shown = encode_outline(e, objects[*at], &last);
+        rc = encode_item(e, &table, shown, json, err);
+        object_unref(shown);
+        if (rc) break;
     }
-    return 0;
+    doc_unref(last.body);
+    return rc;
 }
 
 void encode_list_tail(struct buf *json)

@@ -16,6 +16,7 @@ struct encoder {
     /* Provides the clock if now_s is 0. If neither is set, no ages are shown. */
     struct gate *gate;
     bool is_recording;
+    struct str outlined; /* The owners whose pods a list has as outlines (pod_outline.h). */
 };
 
 /* On a recording, objects have the source's resourceVersions, whereas lists and watches count revisions. A revision is

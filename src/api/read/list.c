@@ -14,6 +14,7 @@
 #include "base/mem.h"
 #include "base/trace.h"
 #include "proto/log/erased_entry.h"
+#include "proto/object/pod_outline.h"
 
 enum {
     LIST_PIECE = 64 * 1024,  /* The number of bytes written in one step. */
@@ -205,6 +206,7 @@ static void list_begin(struct request *r, struct listing *l)
         if (!l->converted) snapshots_keep(r->api->snapshots, s, uv_now(r->api->options.loop));
     }
     l->encoder = request_encoder(r);
+    if (r->form.kind == FORM_OBJECT) l->encoder.outlined = http_header(r->x, OUTLINE_PODS_HEADER);
     encode_list_head(&l->encoder, &head, &l->out);
 }
 

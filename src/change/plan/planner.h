@@ -105,6 +105,7 @@ struct planner {
     struct map asked, known; /* These sets have the keys of reads. */
     struct buf newer_fields; /* The names of the unknown fields that the cluster's objects have. */
     struct world *snapshot;
+    bool knows_workloads; /* All StatefulSets and DaemonSets have been read. */
     struct simulation *unchanged, *changed;
     bool is_upgrade;     /* The Helm release exists. */
     bool is_server_side; /* Helm applies the release on the server. */

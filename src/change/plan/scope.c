@@ -33,7 +33,7 @@ static void scope_want_basics(struct planner *p)
 {
     scope_each_type(t, p) {
         const struct kind *kind = kind_borrow(str_of(t->key));
-        if (!kind) continue;
+        if (!kind || kind == kind_pod) continue;
         if (kind_has(kind, KIND_NEEDED_BY_PLANS) && !kind_has(kind, KIND_CONFIG))
             scope_want_all(p, t, NULL);
         else if (p->request->release && !p->request->helm.was_asked)
@@ -99,11 +99,21 @@ static void scope_want_definitions(struct planner *p)
             snapshot_want(p, crds, NULL, str_of(kind->key), NULL);
 }
 
+/* The pods come after their controllers, on which it depends how much of them is needed. */
+static int scope_read_basics(struct planner *p)
+{
+    scope_want_basics(p);
+    int rc = snapshot_fetch(p);
+    p->knows_workloads = snapshot_knows(p, (struct object_key){.kind = kind_statefulset}) &&
+                         snapshot_knows(p, (struct object_key){.kind = kind_daemonset});
+    scope_want_all(p, plan_type(p, kind_pod->key), NULL);
+    return rc ? rc : snapshot_fetch(p);
+}
+
 int scope_read(struct planner *p)
 {
     istr ns;
-    scope_want_basics(p);
-    int rc = snapshot_fetch(p);
+    int rc = scope_read_basics(p);
     /* Without the pods, a report that finds nothing would only be an empty one. */
     for (size_t i = 0; !rc && (ns = map_next(&p->focus, &i));)
         if (!snapshot_knows(p, (struct object_key){kind_pod, .ns = ns}))

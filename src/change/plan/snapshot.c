@@ -11,6 +11,7 @@
 #include "proto/node/simulated_node.h"
 #include "proto/object/legacy_behavior.h"
 #include "proto/object/object_parse.h"
+#include "proto/object/pod_outline.h"
 #include "proto/schema/schema_prune.h"
 
 enum { FORK_EVENTS_MAX = 2000000 };
@@ -29,6 +30,12 @@ bool snapshot_knows(struct planner *p, struct object_key k)
            plan_map_get(&p->known, k);
 }
 
+/* A pod whose controller is unreadable stands for its workload, so it must stay whole. */
+static const char *snapshot_outlined_owners(struct planner *p)
+{
+    return p->knows_workloads ? "ReplicaSet StatefulSet DaemonSet" : "ReplicaSet";
+}
+
 void snapshot_want(struct planner *p, const struct api_type *t, const char *ns, struct str name,
                    const char *labels)
 {
@@ -41,6 +48,11 @@ void snapshot_want(struct planner *p, const struct api_type *t, const char *ns, 
                          : r.kind == kind_secret   ? "type!=helm.sh/release.v1"
                                                    : NULL;
     if (!name.n) r.fields = fields;
+    if (!name.n && r.kind == kind_pod) {
+        r.outlined = snapshot_outlined_owners(p);
+        plan_each_step(s, p)
+            if (s->key.kind == kind_pod) r.outlined = NULL;
+    }
     if (!r.kind || (name.n && fields ? !!world_find(p->snapshot, key) : snapshot_knows(p, key)) ||
         plan_map_get(&p->asked, key))
         return;
@@ -156,36 +168,17 @@ static struct doc *snapshot_known_part(struct planner *p, const struct object *o
     return differs ? doc_from_buf(&pruned) : doc_ref(o->body);
 }
 
-/* Of a ReplicaSet's running pod, the forks need little more than what it occupies. The rest is most of a cluster. */
-static struct doc *snapshot_pod_outline(struct object *pod)
+/* Changes the status in place, and returns the body that the forks need. */
+static struct doc *snapshot_pod_outline(struct planner *p, struct object *pod)
 {
-    record_list_auto struct record_list containers = {0}, init = {0}, volumes = {0};
-    struct mp spec = object_field(pod, "spec");
     if (pod_is_ready(pod)) {
-        doc_auto struct doc *old = pod->status.form;
-        struct mp status = doc_root(old);
-        pod->status.form =
-            RECORD_DOC(FIELD_COPY("phase", status),
-                       FIELD_ARRAY("conditions", FIELD_VALUE(NULL, doc_condition(old, "Ready"))),
-                       FIELD_COPY("podIP", status), FIELD_COPY("podIPs", status),
-                       FIELD_COPY("resourceClaimStatuses", status),
-                       FIELD_COPY("extendedResourceClaimStatus", status));
+        status_replace(&pod->status, pod_outline_status(pod));
+        /* The status no longer tells of a resize, so nobody needs to look for one. */
+        pod->generation = 0;
     }
-    if (!pod_is_ready(pod) || !mp_is(mp_get(body_controller(pod->body), "kind"), "ReplicaSet"))
-        return edit_field(pod->body, FIELD_REMOVED("metadata.managedFields"));
-    pod_each_container(it, object_field(pod, "spec"))
-        record_list_add(it.list == CONTAINERS_INIT ? &init : &containers,
-                        RECORD(FIELD_COPY("restartPolicy", it.value), FIELD_COPY("name", it.value),
-                               FIELD_COPY("image", it.value), FIELD_COPY("resources", it.value),
-                               FIELD_COPY("ports", it.value)));
-    mp_path_each(it, spec, "volumes")
-        if (!mp_get(it.value, "projected").type)
-            record_list_add(&volumes, FIELD_VALUE(NULL, it.value));
-    return RECORD_DOC(
-        FIELD_EDIT("metadata", object_field(pod, "metadata"), FIELD_REMOVED("managedFields")),
-        FIELD_EDIT("spec", spec, FIELD_LIST("containers", &containers),
-                   OMIT_EMPTY(FIELD_LIST("initContainers", &init)),
-                   OMIT_EMPTY(FIELD_LIST("volumes", &volumes))));
+    return pod_has_outline(pod, str_of(snapshot_outlined_owners(p)))
+               ? pod_outline_body(pod)
+               : edit_field(pod->body, FIELD_REMOVED("metadata.managedFields"));
 }
 
 static void snapshot_put(struct planner *p, struct object *o)
@@ -195,7 +188,7 @@ static void snapshot_put(struct planner *p, struct object *o)
     if (secret_values_are_in(kind, object_name(o)))
         o->body = snapshot_conceal(p, o);
     else if (kind == kind_pod && !plan_map_get(&p->steps_by_key, object_key_of(o)))
-        o->body = snapshot_pod_outline(o);
+        o->body = snapshot_pod_outline(p, o);
     else
         o->body = kind->custom ? doc_ref(given) : snapshot_known_part(p, o);
     if (kind == kind_job)
@@ -334,6 +327,9 @@ static void snapshot_keep_dependent(struct planner *p, struct object *o)
 void snapshot_fill_gaps(struct planner *p)
 {
     const struct object_key system = {kind_namespace, NULL, STR(LEGACY_BEHAVIOR_NAMESPACE)};
+    bool lacks_named = !snapshot_knows(p, (struct object_key){.kind = kind_serviceaccount}) ||
+                       !snapshot_knows(p, (struct object_key){.kind = kind_priorityclass}) ||
+                       !snapshot_knows(p, (struct object_key){.kind = kind_runtimeclass});
     plan_each_step(s, p) {
         if (!s->key.kind) continue;
         if (s->key.kind->custom && !s->has_new_type) snapshot_assume_definition(p, &s->type);
@@ -348,7 +344,7 @@ void snapshot_fill_gaps(struct planner *p)
             snapshot_keep_dependent(p, a->object);
             snapshot_assume(p, (struct object_key){kind_namespace, NULL, istr_str(a->ns)});
             snapshot_assume(p, (struct object_key){kind_node, NULL, istr_str(a->object->node)});
-            if (kind_is_workload(kind))
+            if (lacks_named && kind_is_workload(kind))
                 references_each(kind->key, object_root(a->object), snapshot_assume_named,
                                 &(struct assumption){p, a->ns});
         }
@@ -428,8 +424,13 @@ struct simulation *snapshot_fork(struct planner *p, bool is_changed)
     w->revision = p->snapshot->revision;
     w->time_ms = p->source->time_ms;
     world_each_kind(kind, p->snapshot)
-        world_each(a, p->snapshot, kind, NULL)
-            simulation_put(w, simulation_copy(w, a->object, object_root(a->object)));
+        world_each(a, p->snapshot, kind, NULL) {
+            struct object *copy = simulation_copy(w, a->object, object_root(a->object));
+            /* A digest only tells the versions of an object apart here, so the snapshot's serves. */
+            copy->digest = a->object->digest;
+            copy->sealed = true;
+            simulation_put(w, copy);
+        }
     struct simulation *fork = simulation_new(w, &options);
     if (fork) simulation_settle(fork);
     return fork;

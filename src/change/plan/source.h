@@ -13,7 +13,8 @@ struct plan_read {
     const struct kind *kind;
     const char *ns, *name;       /* Each is "" for all. */
     const char *labels, *fields; /* Selectors that a source may ignore, or NULL. */
-    bool has_failed; /* The source sets this if the objects are forbidden or unavailable. */
+    const char *outlined; /* The owners whose pods may come as outlines (pod_outline.h), or NULL. */
+    bool has_failed;      /* The source sets this if the objects are forbidden or unavailable. */
 };
 
 struct plan_source {

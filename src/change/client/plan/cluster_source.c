@@ -9,6 +9,7 @@
 #include "kube/validation/validate.h"
 #include "proto/codec/json.h"
 #include "proto/object/legacy_behavior.h"
+#include "proto/object/pod_outline.h"
 #include "proto/schema/kubernetes_version.h"
 #include "terminal/print.h"
 
@@ -22,7 +23,7 @@ struct reader {
     struct planner *planner;
     struct plan_read *read; /* It is NULL while the reader is idle. */
     struct list_pager pager;
-    struct buf path;
+    struct buf path, headers;
     bool has_response;
 };
 
@@ -63,10 +64,13 @@ static void reader_send(struct reader *r, struct engine *engine)
     session_put_param(&r->path, "labelSelector", read->labels);
     session_put_param(&r->path, "fieldSelector", read->fields);
     if (!*read->name) list_pager_put_params(&r->pager, PAGE_ITEMS, &r->path);
+    buf_clear(&r->headers);
+    if (r->cluster->source.hides_values) buf_puts(&r->headers, HIDE_SECRETS_HEADER ": true\r\n");
+    if (read->outlined) buf_printf(&r->headers, OUTLINE_PODS_HEADER ": %s\r\n", read->outlined);
     r->has_response = false;
     r->request.events = &events;
-    r->request.call = (struct session_call){.method = "GET", .path = r->path.data};
-    if (r->cluster->source.hides_values) r->request.call.headers = HIDE_SECRETS_HEADER ": true\r\n";
+    r->request.call =
+        (struct session_call){.method = "GET", .path = r->path.data, .headers = r->headers.data};
     engine_start(engine, &r->request);
 }
 
@@ -153,6 +157,7 @@ static int cluster_read(struct plan_source *s, struct plan_read *reads, size_t c
         engine_free_request(&r->request);
         list_pager_free(&r->pager);
         buf_free(&r->path);
+        buf_free(&r->headers);
     }
     engine_close(engine);
     uv_close((uv_handle_t *)&progress, NULL);
