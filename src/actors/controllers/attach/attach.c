@@ -35,7 +35,7 @@ static const struct claim_user *first_user_from(const struct attacher *a,
     struct str name = mp_str(mp_get(ref, "name"));
     istr ns = name.n ? istr_find(mp_str(mp_get(ref, "namespace"))) : NULL;
     const struct object *claim = ns ? world_get(w, kind_pvc, ns, name) : NULL;
-    if (volume_driver(volume).n && !volume_needs_attaching(w, volume)) return NULL;
+    if (!driver_attaches(w, volume_driver(volume))) return NULL;
     if (!claim || !claim_is_bound(claim) || volume_of_claim(w, claim) != volume) return NULL;
     const struct claim_users *users = system_claim_users(a->reconciler.system);
     return node.n ? claim_users_from(users, ns, name, node) : claim_users_placed(users, ns, name);

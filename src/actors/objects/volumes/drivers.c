@@ -14,19 +14,10 @@ struct object *volume_of_claim(struct world *w, const struct object *claim)
     return volume && volume_is_for(volume, claim) ? volume : NULL;
 }
 
-bool volume_needs_attaching(struct world *w, const struct object *volume)
+bool driver_attaches(struct world *w, struct str name)
 {
-    /* These are the sources for which Kubernetes has an attacher of its own, or has moved it to a CSI driver. */
-    static const char disks[] =
-        "awsElasticBlockStore|azureDisk|cinder|fc|gcePersistentDisk|iscsi|vsphereVolume";
-    struct str name = volume_driver(volume);
-    if (name.n) {
-        const struct object *driver = world_get(w, kind_csidriver, NULL, name);
-        return !driver || mp_bool(doc_path(driver->body, "spec.attachRequired"), true);
-    }
-    mp_each(it, doc_path(volume->body, "spec"))
-        if (str_is_one_of(it.key, disks)) return true;
-    return false;
+    const struct object *driver = world_get(w, kind_csidriver, NULL, name);
+    return !driver || mp_bool(doc_path(driver->body, "spec.attachRequired"), true);
 }
 
 bool volume_is_for_many_nodes(const struct object *volume)

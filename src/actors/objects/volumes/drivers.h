@@ -9,8 +9,8 @@ struct str volume_driver(const struct object *volume);
 /* Returns the PersistentVolume that is bound to the claim, or NULL. */
 struct object *volume_of_claim(struct world *w, const struct object *claim);
 
-/* Returns whether the volume must be attached to a node before a pod can use it. */
-bool volume_needs_attaching(struct world *w, const struct object *volume);
+/* Returns whether the volumes of a CSI driver must be attached to a node before a pod can use them. */
+bool driver_attaches(struct world *w, struct str name);
 /* Returns whether the volume may be attached to several nodes at once. */
 bool volume_is_for_many_nodes(const struct object *volume);
 

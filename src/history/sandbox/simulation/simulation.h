@@ -16,8 +16,8 @@ struct simulation_options {
      * NULL. If this is NULL, it always does. Its context is that of `leader`. */
     bool (*knows)(void *ctx, const struct kind *kind, istr ns, struct str name,
                   const struct object *o);
-    /* A pod is about to start with a claim that `holder` uses, and whose volume attaches to only one node. Returns whether
-     * the pod must wait, which it does only on another node. If this is NULL, no pod waits for a volume. */
+    /* A pod is about to start with a claim that `holder` uses, and whose volume attaches to only one node. Returns
+     * whether the pod must wait, which it does only on another node. If this is NULL, no pod waits for a volume. */
     bool (*awaits_volume)(void *ctx, const struct object *pod, const struct object *holder,
                           const struct object *volume);
     /* The fork is abandoned after this many events, which bounds its memory, or at this clock_now_ms time. */

@@ -133,6 +133,16 @@ static const struct object *kubelet_find_holder(const struct simulation *s,
     return oldest == pod ? NULL : oldest;
 }
 
+static bool volume_needs_attaching(struct world *w, const struct object *volume)
+{
+    /* Kubernetes has attachers of its own for these sources, or has moved them to CSI drivers. */
+    static const char disks[] =
+        "awsElasticBlockStore|azureDisk|cinder|fc|gcePersistentDisk|iscsi|vsphereVolume";
+    mp_each(it, doc_path(volume->body, "spec"))
+        if (str_is_one_of(it.key, disks)) return true;
+    return volume_driver(volume).n && driver_attaches(w, volume_driver(volume));
+}
+
 static void kubelet_check_attachments(struct surroundings *around, struct object *pod,
                                       struct buf *why)
 {
