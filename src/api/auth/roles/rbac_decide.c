@@ -1,14 +1,16 @@
 /* Decides what a user may do from the table of RBAC roles and bindings. */
 #include "api/auth/roles/rbac_internal.h"
 
-#include "api/auth/credentials/account_claims.h"
+#include "base/mem.h"
+#include "proto/record/record.h"
 struct rbac_user rbac_account_user(struct str ns, struct str account, struct buf *name,
                                    struct buf *groups)
 {
     buf_printf(name, "system:serviceaccount:%.*s:%.*s", STR_ARGS(ns), STR_ARGS(account));
-    mp_put_array(groups, 3);
-    account_put_groups(ns, groups);
-    mp_put_z(groups, "system:authenticated");
+    mem_auto char *of_namespace = mem_printf("system:serviceaccounts:%.*s", STR_ARGS(ns));
+    record_write(groups, FIELD_ARRAY(NULL, FIELD_TEXT(NULL, "system:serviceaccounts"),
+                                     FIELD_TEXT(NULL, of_namespace),
+                                     FIELD_TEXT(NULL, "system:authenticated")));
     return (struct rbac_user){buf_str(name), mp_read_buf(groups)};
 }
 
