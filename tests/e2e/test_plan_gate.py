@@ -8,7 +8,7 @@ import tempfile
 import threading
 
 from cluster import Cluster, eventually
-from plan_objects import RBAC, binding, manifest, service, variable, workload
+from plan_objects import CRD, RBAC, WIDGET, binding, manifest, service, variable, workload
 from planning import CONTAINER, POD, Planning, edit, label
 
 HOOK = "helm.sh/hook"
@@ -35,8 +35,9 @@ def mounting(original, **source):
 def disk(name, /, **claim):
     spec = {"accessModes": ["ReadWriteOnce"], "storageClassName": "disks"}
     volume = {"capacity": {"storage": "1Gi"}, "csi": {"driver": "disk.example.com", "volumeHandle": name}}
+    size = {"resources": {"requests": {"storage": "1Gi"}}}
     return [manifest("v1", "PersistentVolume", name, spec=spec | volume),
-            manifest("v1", "PersistentVolumeClaim", name, spec=spec | {"resources": {"requests": {"storage": "1Gi"}}} | claim)]
+            manifest("v1", "PersistentVolumeClaim", name, spec=spec | size | claim)]
 
 
 def policy(name, app, client):
@@ -67,7 +68,9 @@ UDP = {"name": "u", "port": 53, "protocol": "UDP"}
 NAMES = manifest("v1", "Service", "names", spec={"ports": [UDP]})
 DISKS = manifest("storage.k8s.io/v1", "StorageClass", "disks", provisioner="kubernetes.io/no-provisioner")
 SHOP = [manifest("v1", "Namespace", "shop"), DISKS, *account("api", "get")[::2], ROLE, SETTINGS, WEB, MAILER, CRON, API,
-        workload("queue"), service("api"), service("queue"), EDGE, NAMES, INGRESS, *disk("files"), FILES, DB]
+        mounting(workload("queue"), configMap={"name": "web-files"}), manifest("v1", "ConfigMap", "web-files"),
+        service("api"), service("queue"), EDGE, NAMES, INGRESS, *disk("files"), FILES, DB, CRD,
+        role("other", "get", resource="nodes"), manifest("v1", "ConfigMap", "operated", data={"a": "1"})]
 
 NEEDS_TLS = mounting(workload("new"), secret={"secretName": "tls"})
 CERTS = manifest("batch/v1", "Job", "certs", spec={"template": {"spec": {
@@ -76,6 +79,10 @@ OPERATOR = [*account("operator", "create"), workload("operator", account="operat
 GONE_AFTER = {HOOK: "pre-install", f"{HOOK}-delete-policy": "hook-succeeded"}
 NEW_FILES = mounting(workload("new"), persistentVolumeClaim={"claimName": "new"})
 RECREATED = edit(FILES, "spec.strategy.type", "Recreate")
+WEBHOOKS = manifest("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", "new", webhooks=[{
+    "name": "check.example.com", "sideEffects": "None", "admissionReviewVersions": ["v1"],
+    "clientConfig": {"service": {"namespace": "shop", "name": "new", "port": 80}},
+    "rules": [{"apiGroups": ["example.com"], "apiVersions": ["v1"], "operations": ["*"], "resources": ["*"]}]}])
 NEW_IMAGE = f"{CONTAINER}.image", "next:2"
 DNS = f"{POD}.dnsPolicy"
 # Each change is followed by all of its consequences, with the end of each cause.
@@ -89,17 +96,63 @@ EXPECTED = {
         {"harm now config Deployment/operator": "secretName"}),
     "a hook may, although it is gone by then": (
         [*(annotated(one, GONE_AFTER | {f"{HOOK}-weight": "-1"}) for one in account("certs", "create")),
-         annotated(CERTS, GONE_AFTER), NEEDS_TLS, "--release", "new"], {"warning now config Deployment/new": "secretName"}),
+         annotated(CERTS, GONE_AFTER), NEEDS_TLS, "--release", "new"],
+        {"warning now config Deployment/new": "secretName"}),
     "an assumed Secret hides no other fault": (
-        [*OPERATOR, edit(NEEDS_TLS, f"{CONTAINER}.image", "Registry/App:")], {"harm now image Deployment/new": "image"}),
+        [*OPERATOR, edit(NEEDS_TLS, f"{CONTAINER}.image", "Registry/App:")],
+        {"harm now image Deployment/new": "image"}),
     "a permission for an unserved resource": ([role("api", "get", resource="pods")], {}),
     "a permission goes with its program": (
         [role("api", "list"), edit(API, *NEW_IMAGE)], {"warning now rights Deployment/api": "resources[0]"}),
+    "a deleted role is the cause, not one that is reordered": (
+        [role("other", "list", resource="nodes"), "--delete", "role/api"],
+        {"harm now rights Deployment/api": "api ", "warning now reference RoleBinding/api": "api "}),
+    "a new budget is the cause, not the labels": (
+        [workload("new"), manifest("policy/v1", "PodDisruptionBudget", "new", spec={
+            "minAvailable": 1, "selector": {"matchLabels": {"app": "new"}}})],
+        {"harm drain eviction Deployment/new": "minAvailable"}),
+    "an operator's workload loses a key": (
+        ["--delete", "cm/operated"], {"harm restart config Deployment/operated": "operated "}),
+    "but the operator is told to change it": (
+        ["--delete", "cm/operated", edit(WIDGET, "spec.size", 2)],
+        {"warning restart config Deployment/operated": "operated "}),
+    "an operator names a Secret after its resource": (
+        [*account("operator", "create", "watch", group="*", resource="*"), edit(WIDGET, "metadata.name", "db"),
+         edit(MAILER, f"{POD}.serviceAccountName", "operator"),
+         edit(NEEDS_TLS, f"{POD}.volumes.0.secret.secretName", "db-app")],
+        {"warning now config Deployment/new": "secretName"}),
+    "but not one that the change deletes": (
+        [*account("operator", "create", "watch", group="*", resource="*"), edit(WIDGET, "metadata.name", "web"),
+         edit(MAILER, f"{POD}.serviceAccountName", "operator"), "--delete", "cm/web-files"],
+        {"harm restart config Deployment/queue": "web-files "}),
+    "a program may fill a new Secret": (
+        [*account("operator", "update"), OPERATOR[-1], manifest("v1", "Secret", "tls"),
+         workload("new", env=variable("secret", "tls", "key"))], {"warning now config Deployment/new": ""}),
+    "but not a ConfigMap that is emptied": (
+        [*account("operator", "update", resource="configmaps"), OPERATOR[-1], edit(SETTINGS, "data", None)],
+        {"harm restart config Deployment/web": "data.API_URL", "harm restart config Deployment/mailer": "data.LOG"}),
+    "the old pods supply nothing to the new ones": (
+        [edit(ROLE, "rules", ROLE["rules"] + role("", "create")["rules"]), mounting(API, secret={"secretName": "tls"})],
+        {"harm now config Deployment/api": "secretName"}),
+    "a proxy names its own upstream": (
+        [edit(SETTINGS, "data.API_URL", "http://backend upstream backend { server api:80; }")], {}),
+    "a word may switch a connection off": (
+        [edit(SETTINGS, "data.API_URL", "none")], {"warning restart port Deployment/web": "API_URL"}),
+    "names have no case": ([edit(SETTINGS, "data.API_URL", "http://API")], {}),
+    "an Ingress serves more": ([edit(INGRESS, "spec.rules.0.host", "*.example.com")], {}),
+    "a claim moves away from its path": (
+        [edit(edit(RECREATED, f"{POD}.volumes", [*FILES["spec"]["template"]["spec"]["volumes"], {"name": "e"}]),
+              f"{CONTAINER}.volumeMounts", [{"name": "v", "mountPath": "/old"}, {"name": "e", "mountPath": "/data"}])],
+        {"warning now data Deployment/files": ""}),
+    "a new webhook is asked before it runs": (
+        [workload("new"), service("new"), WEBHOOKS, edit(WIDGET, "spec.size", 2)],
+        {"warning now refused ValidatingWebhookConfiguration/new": "new "}),
     "a pod reads only its own key": ([policy("a", "api", "web")], {"warning now network Service/api": ""}),
     "the policy that selects the server is the cause": (
         [policy("a", "mailer", "web"), policy("b", "api", "nobody")], {"harm now network Service/api": "b "}),
     "a client names no Service": (
-        [edit(CRON, f"{CONTAINER}.env.0.value", "queues.shop")], {"harm now port Deployment/cron": "QUEUE_HOST].value"}),
+        [edit(CRON, f"{CONTAINER}.env.0.value", "queues.shop")],
+        {"harm now port Deployment/cron": "QUEUE_HOST].value"}),
     "a client names another port": (
         [edit(CRON, f"{CONTAINER}.env.1.value", "81")], {"harm now port Deployment/cron": "QUEUE_PORT].value"}),
     "an address in a ConfigMap": (
@@ -112,6 +165,9 @@ EXPECTED = {
     "the network of the node": (
         [edit(WEB, f"{POD}.hostNetwork", True)], {"harm now network Deployment/web": "hostNetwork"}),
     "with the right policy": ([edit(edit(WEB, f"{POD}.hostNetwork", True), DNS, "ClusterFirstWithHostNet")], {}),
+    "a variable has only the name": (
+        [edit(edit(MAILER, DNS, "Default"), f"{CONTAINER}.env", env(JOBS="queue"))],
+        {"harm now network Deployment/mailer": "dnsPolicy"}),
     "no name is known": ([edit(MAILER, DNS, "Default")], {"warning now network Deployment/mailer": "dnsPolicy"}),
     "another protocol": (
         [edit(service("api"), "spec.ports.0.protocol", "UDP")], {"harm now port Service/api": "].protocol"}),
@@ -161,8 +217,14 @@ class Gate(Planning):
         c.kubectl("apply", "-n", "shop", "-f", "-", stdin="\n".join(map(json.dumps, SHOP)))
         c.kubectl("patch", "-n", "shop", "svc/edge", "--subresource=status", "--type=merge", "-p",
                   json.dumps({"status": {"loadBalancer": {"ingress": [{"ip": "203.0.113.7"}]}}}))
+        widgets = "/apis/example.com/v1/namespaces/shop/widgets"
+        eventually(lambda: c.call("POST", widgets, WIDGET)[0], equals=201)
+        owner = {"apiVersion": "example.com/v1", "kind": "Widget", "name": "one", "controller": True,
+                 "uid": c.get(f"{widgets}/one")["metadata"]["uid"]}
+        operated = workload("operated", env=variable("configMap", "operated", "a"))
+        c.create(edit(operated, "metadata.ownerReferences", [owner]), "shop")
         eventually(lambda: [pod["status"]["phase"] for pod in c.get("/api/v1/namespaces/shop/pods")["items"]],
-                   equals=["Running"] * 7)
+                   equals=["Running"] * 8)
 
     def setUp(self):
         self.dir = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -192,7 +254,7 @@ class Gate(Planning):
             return [[report["consequences"][i]["object"]["name"] for i in one["consequences"]]
                     for one in report["findings"]]
         self.assertEqual(groups(NEEDS_TLS, service("new"), BROKEN), [["api", "shop"], ["new", "new"]])
-        quota = manifest("v1", "ResourceQuota", "limit", spec={"hard": {"pods": "7", "configmaps": "1"}})
+        quota = manifest("v1", "ResourceQuota", "limit", spec={"hard": {"pods": "8", "configmaps": "1"}})
         extras = [workload("a"), workload("b"), manifest("v1", "ConfigMap", "c")]
         self.assertEqual(len(groups(quota, *extras)), 1)
         self.assertEqual(len(groups(*(edit(one, "metadata.namespace", "absent") for one in extras), "-n", "absent")), 1)
@@ -219,7 +281,8 @@ class Gate(Planning):
         done = self.run_plan("-f", path)
         self.assertEqual(done.returncode, 0)
         self.assertRegex(done.stdout, r"Matches nothing: .*/.logship-accepted:1 accepts endpoints Service shop/api")
-        for change, status in (("}", ", until: 2999-01-01}"), 0), (("}", ", until: 2020-01-01}"), 1), (("harm", "warning"), 1):
+        for change, status in ((("}", ", until: 2999-01-01}"), 0), (("}", ", until: 2020-01-01}"), 1),
+                               (("harm", "warning"), 1)):
             other = self.write("other", line.replace(*change))
             done = self.run_plan(BROKEN, "--accepted", other)
             self.assertEqual(done.returncode, status, done.stdout)
@@ -232,21 +295,59 @@ class Gate(Planning):
         self.assertEqual(list(self.harm(edit(NEEDS_TLS, f"{CONTAINER}.image", "A"), "--accepted", accepted)),
                          ["now image Deployment/new"])
 
+    def test_an_entry_accepts_nothing_but_its_own_finding(self):
+        def remaining(accepted, change):
+            lines = [one["accept"].replace('reason: ""', "reason: a") for one in self.plan(*accepted)["findings"]]
+            return list(self.harm(*change, "--accepted", self.write("accepted", "\n".join(lines))))
+        no_account = edit(workload("new"), f"{POD}.serviceAccountName", "absent")
+        self.assertEqual(remaining([no_account], [edit(no_account, f"{CONTAINER}.image", "A")]),
+                         ["now image Deployment/new"])
+        elsewhere = [no_account, "-n", "absent"]
+        self.assertEqual(remaining(elsewhere, elsewhere), ["now refused Deployment/new"])
+        unplaced = edit(API, f"{POD}.nodeSelector", {"a": "b"})
+        self.assertIn("now endpoints Service/api", remaining([unplaced], [unplaced, BROKEN]))
+        self.assertEqual(remaining([edit(API, "spec.replicas", "a")], [edit(API, "spec.paused", "a")]),
+                         ["now refused Deployment/api"])
+        accepted = self.write("accepted", "- {harm: missing ConfigMap shop/web-files, reason: made by hand}")
+        self.assertTrue(self.harm("--delete", "cm/web-files", "--accepted", accepted))
+
+    def test_sets_of_lost_permissions_have_their_own_identifiers(self):
+        verbs = ["create", "delete", "get", "list", "patch", "update", "watch", "*"]
+        for one in account("default", *verbs)[1:]:
+            self.cluster.kubectl("apply", "-n", "shop", "-f", "-", stdin=json.dumps(one))
+        self.addCleanup(self.cluster.kubectl, "delete", "-n", "shop", "role,rolebinding", "default")
+        found = [next(c["id"] for c in self.plan(role("default", kept))["consequences"] if c["object"]["name"] == "web")
+                 for kept in ("update", "watch")]
+        self.assertNotEqual(*found)
+        found = [c["id"] for c in self.plan(role("default", *verbs[:-1]))["consequences"]]
+        self.assertRegex(found[0], "no longer any secrets$")
+
+    def test_the_current_directory_is_the_fallback_and_an_empty_pipe_no_release(self):
+        self.write(".logship-accepted", "- {harm: endpoints *, reason: a}")
+        self.write("app/all.yaml", BROKEN)
+        self.assertEqual(self.plan("-f", "app", cwd=self.dir)["harm"], 0)
+        done = self.run_plan("--release", "new", "-f", "app", text="\n", cwd=self.dir)
+        self.assertEqual((done.returncode, done.stdout), (2, ""))
+
     def test_sarif_has_each_finding_at_its_line_in_the_repository(self):
         (self.dir / ".git").mkdir()
         path = self.write("deploy/my app.yaml", BROKEN, edit(MAILER, DNS, "Default"))
-        self.write("deploy/.logship-accepted", "# old\n- {harm: gone, reason: why}\n- {warning: network *, reason: why}")
+        self.write("deploy/.logship-accepted",
+                   "# old\n- {harm: gone, reason: why}\n- {warning: network *, reason: why}")
         done = self.run_plan("-f", "./my app.yaml", "--delete", "deploy/queue", "-o", "sarif", cwd=path.parent)
         self.assertEqual((done.returncode, done.stderr.count("HARM")), (1, 2))
         run, = json.loads(done.stdout)["runs"]
-        places = [(one["level"], *(lambda at: (at["artifactLocation"]["uri"], at["region"]["startLine"]))(
-            one["locations"][0]["physicalLocation"]), "suppressions" in one) for one in run["results"]]
+        places = [(one["level"], at["artifactLocation"]["uri"], at["region"]["startLine"], "suppressions" in one)
+                  for one in run["results"] for at in (each["physicalLocation"] for each in one["locations"])]
+
         def line(text):
             return 1 + path.read_text().partition(text)[0].count("\n")
         uri = "deploy/my%20app.yaml"
         self.assertEqual(places, [("error", uri, line("apj"), False), ("error", uri, 1, False),
-                                  ("note", uri, line("dnsPolicy"), True), ("note", "deploy/.logship-accepted", 2, False)])
-        self.assertEqual({rule["id"] for rule in run["tool"]["driver"]["rules"]}, {one["ruleId"] for one in run["results"]})
+                                  ("note", uri, line("dnsPolicy"), True),
+                                  ("note", "deploy/.logship-accepted", 2, False)])
+        self.assertEqual({rule["id"] for rule in run["tool"]["driver"]["rules"]},
+                         {one["ruleId"] for one in run["results"]})
 
     def test_a_kustomization_is_built_by_kubectl_and_blamed_at_its_source(self):
         self.write("base/kustomization.yaml", "resources: [web.yaml, api.yaml]")

@@ -1,6 +1,8 @@
 """Plans changes of a chart, and then lets real Helm 3 and 4 make them. The plan must predict what happens."""
+import base64
 import json
 import pathlib
+import random
 import subprocess
 import tempfile
 
@@ -113,9 +115,11 @@ class Releases:
 
     def test_crds_come_first_and_templates_see_their_kinds(self):
         crd, widget = self.definition("first")
-        optional = '{{ if .Capabilities.APIVersions.Has "first.com/v1/Widget" }}%s{{ end }}' % json.dumps(widget, indent=1)
-        other = self.definition("second")[0]
-        chart = self.chart(optional, **{"crds/all.yaml": f"# Comment\n---\n{json.dumps(other)}\n---\n{json.dumps(crd)}"})
+        condition = '{{ if .Capabilities.APIVersions.Has "first.com/v1/Widget" }}'
+        optional = condition + json.dumps(widget, indent=1) + "{{ end }}"
+        other, crd = self.definition("second")[0], hook(crd, "crd-install")
+        both = f"# Comment\n---\n{json.dumps(other)}\n---\n# Source: other/templates/crds.yaml\n{json.dumps(crd)}"
+        chart = self.chart(optional, **{"crds/all.yaml": both})
         report = self.change(chart)
         self.assertEqual((self.labels(report), self.actions(report)["one"]), ([], "created"))
         self.cluster.get(f"/apis/first.com/v1/namespaces/{self.namespace}/widgets/one")
@@ -125,12 +129,40 @@ class Releases:
         self.assertIn("no matches for kind", report["consequences"][0]["message"])
         self.assertNotIn("accept", report["findings"][0])
 
+    def test_new_crds_hide_no_rejection_and_cause_none(self):
+        crd, widget = self.definition("looked")
+        found = 'lookup "v1" "Namespace" "" "default"'
+        chart = self.chart("{{ if " + found + ' }}{{ fail "no" }}{{ end }}', **{"crds/a.yaml": crd})
+        self.assertTrue(self.plan_chart(chart, "--create-namespace")["harm"])
+        chart = self.chart("{{ if not (" + found + ') }}{{ fail "no" }}{{ end }}', widget, **{"crds/a.yaml": crd})
+        done = self.run_plan("--release", "shop", "--chart", chart, "--create-namespace")
+        self.assertEqual(done.returncode, 0 if self.major == "3" else 2, done.stdout)
+
+    def test_a_release_must_fit_into_its_record(self):
+        for size, succeeds in (600_000, True), (900_000, False):
+            chart = self.chart(SETTINGS, large=base64.b64encode(random.Random(1).randbytes(size)).decode())
+            self.assertEqual(self.change(chart, succeeds=succeeds)["harm"], int(not succeeds))
+
+    def test_a_custom_resource_that_has_drifted_is_no_harm(self):
+        crd, widget = self.definition("drifted")
+        schema = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
+        chart = self.chart(edit(widget, "spec.routes", [{"name": "a"}, {"name": "b"}]),
+                           **{"crds/a.yaml": edit(crd, "spec.versions.0.schema.openAPIV3Schema", schema)})
+        self.change(chart)
+        self.cluster.kubectl("patch", "-n", self.namespace, "widgets.drifted.com/one", "--type=merge", "-p",
+                             '{"spec": {"routes": [{"name": "a"}]}}')
+        self.assertEqual(self.change(chart, succeeds=self.major == "3")["harm"], int(self.major == "4"))
+
     def test_a_crd_among_the_templates_comes_too_late(self):
         chart = self.chart(*self.definition("template"))
         rendered = self.run_helm("template", "shop", chart).stdout
         report = self.plan("--release", "shop", "--create-namespace", text=rendered)
         self.assertEqual(self.labels(report), ["harm now refused Widget/one"])
         self.change(chart, succeeds=False)
+
+    def test_only_helm_4_installs_an_object_twice(self):
+        report = self.change(self.chart(SETTINGS, SETTINGS), succeeds=self.major == "4")
+        self.assertEqual(self.labels(report), ["harm now refused ConfigMap/settings"] * (self.major == "3"))
 
     def test_a_missing_namespace_is_one_finding(self):
         report = self.change(self.chart(SETTINGS, WEB, service("web")), succeeds=False, creates=False)
@@ -143,6 +175,7 @@ class Releases:
         self.assertEqual(self.labels(self.plan_chart(self.chart(hook(ACCOUNT, weight="-2"), early))), [])
         self.assertEqual(self.labels(self.plan_chart(self.chart(ACCOUNT, hook(early, "post-upgrade")))), [])
         self.assertEqual(self.labels(self.plan_chart(self.chart(ACCOUNT, early), "--no-hooks")), [])
+        self.assertTrue(self.plan_chart(self.chart(ACCOUNT, early), "--no-hooks=0")["harm"])
 
     def test_a_member_that_becomes_a_hook_is_pruned(self):
         self.install(self.chart(SETTINGS, WEB))
@@ -175,7 +208,8 @@ class Releases:
         foreign = self.chart(SETTINGS, WEB, manifest("v1", "ConfigMap", "foreign"))
         self.change(foreign, succeeds=False)
         self.assertEqual(self.labels(self.change(foreign, "--take-ownership")), [])
-        self.assertIn("harm now deleted Deployment/web", self.labels(self.plan("--release", "shop", text="\n")))
+        report = self.plan("--release", "shop", text="\n")
+        self.assertEqual((report["harm"], len(report["findings"])), (3, 1))
 
     def test_an_upgrade_has_its_revision_values_and_lookups(self):
         numbered = json.dumps(edit(job("migrate-N"), f"{CONTAINER}.image", "job:N"), indent=1).replace(
@@ -201,7 +235,7 @@ class Releases:
     def test_helm_never_writes_and_its_errors_are_told_apart(self):
         chart = self.chart(SETTINGS)
         for words in (["--dry-run=none"], ["--", "x"], ["-nother"], ["--kube-context", "x"], ["-f", "absent.yaml"],
-                      ["--description"]):
+                      ["--description"], ["-f-"], ["--set-file", "a=/dev/stdin"]):
             done = self.run_plan("--release", "shop", "--chart", chart, "--create-namespace", "--", *words)
             self.assertEqual((done.returncode, done.stdout), (2, ""), words)
         self.assertEqual(self.run_plan("--release", "shop", "--chart", self.dir / "absent").returncode, 2)

@@ -65,6 +65,19 @@ static bool causes_policy_selects(struct planner *p, const struct consequence *c
     return false;
 }
 
+/* Returns whether a role has a rule for the first of the lost permissions that the message lists. */
+static bool causes_role_grants(const struct object *role, struct str message)
+{
+    struct str rest = text_after(message, "no longer "), verb, resource;
+    if (!text_next_word(&rest, "*", &verb) || !text_next_word(&rest, "*/-.", &resource))
+        return false;
+    mp_path_each(it, object_root(role), "rules")
+        if (mp_list_has(mp_get(it.value, "verbs"), verb) &&
+            mp_list_has(mp_get(it.value, "resources"), resource))
+            return true;
+    return false;
+}
+
 /* Returns how the step's object is connected to the consequence, or 0 if it is not. */
 static fact_set causes_connection(struct planner *p, const struct consequence *c,
                                   const struct plan_step *s)
@@ -75,6 +88,10 @@ static fact_set causes_connection(struct planner *p, const struct consequence *c
     if (causes_is_involved(c, s->key)) return FACT_INPUT;
     if (is_near && (is_named || kind == kind_configmap) && causes_subject_names(p, c, s->key))
         return is_named ? FACT_INPUT | FACT_USED : FACT_SERVER;
+    if (c->reason == SYMPTOM_PERMISSIONS &&
+        causes_role_grants(world_find(p->unchanged->world, s->key), c->message) &&
+        !causes_role_grants(unless_deleted(world_find(p->changed->world, s->key)), c->message))
+        return FACT_INPUT | FACT_NAMED | FACT_USED;
     if (kind == kind_networkpolicy && c->reason == SYMPTOM_NETWORK)
         return causes_policy_selects(p, c, s->key) ? FACT_INPUT : FACT_RELATED | FACT_UNUSED;
     if (!reason_may_come_from(c->reason, kind)) return 0;
@@ -100,7 +117,8 @@ static fact_set causes_field_facts(const struct consequence *c, const struct cha
     /* A lost permission is named by what the rule had. */
     bool is_lost = c->reason == SYMPTOM_PERMISSIONS && f->before.type;
     struct str value = mp_str(f->after.type && !is_lost ? f->after : f->before);
-    bool is_distinctive = value.n > 1 && (fits || !str_eq(value, c->subject.name));
+    bool may_be_own_name = fits && !path_has(str_of(f->path), "labels|matchLabels");
+    bool is_distinctive = value.n > 1 && (may_be_own_name || !str_eq(value, c->subject.name));
     bool names_value =
         is_distinctive && (text_names(c->message, value) || str_eq(value, c->named.name));
     bool names_key = text_names(c->message, causes_last_word(str_of(f->path)));
@@ -131,8 +149,8 @@ static void causes_add_step(struct buf *candidates, struct arena *memory,
                             const struct consequence *c, struct plan_step *s, fact_set connection)
 {
     const char *only_field = s->fields && !s->fields->next ? s->fields->path : NULL;
-    /* Nearly any symptom can follow from a deletion, or from the loss of a node. If the failure names the deleted object,
-     * that counts for more than the field that refers to it. */
+    /* Nearly any symptom can follow from a deletion, or from the loss of a node. If the failure names the deleted
+     * object, that counts for more than the field that refers to it. */
     fact_set if_deleted = FACT_FITS | (connection & FACT_USED ? FACT_NAMED | FACT_MENTIONED : 0);
     causes_add(candidates, memory, (struct part){s, only_field},
                connection | (s->verb >= PLAN_DELETE ? if_deleted : FACT_UNRELATED), 0);

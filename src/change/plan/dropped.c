@@ -1,10 +1,13 @@
-/* Finds what a manifest has, but the stored object lacks. A patch can lose an element of a list whose merge key repeats,
- * and a server drops the fields that a custom resource's schema does not know. No diff of manifests shows either. */
+/* Finds what a manifest has, but the stored object lacks. A patch can lose an element of a list whose merge key
+ * repeats, and a server drops the fields that a custom resource's schema does not know. No diff of manifests shows
+ * either. */
 #include "change/plan/planner.h"
 
 struct dropped_search {
     struct planner *planner;
     struct plan_step *step;
+    bool
+        is_merged; /* A strategic merge patch was sent, the only kind of write that loses elements. */
     struct buf path;
 };
 
@@ -72,8 +75,7 @@ static void dropped_compare(struct dropped_search *s, struct mp wanted, struct m
             it.map ? mp_get_str(stored, it.key) : dropped_find(stored, it.value, other);
         /* An element without a name may only have been reworded, unless the list is shorter. */
         if (found.type <= MP_NIL && (it.map || is_named || stored.count < wanted.count))
-            dropped_report(s, it.map && (it.value.type != MP_ARRAY || s->step->key.kind->custom),
-                           it.value);
+            dropped_report(s, !s->is_merged || (it.map && it.value.type != MP_ARRAY), it.value);
         else if (found.type > MP_NIL && (it.map || is_named || is_aligned))
             dropped_compare(s, it.value, found);
     }
@@ -81,7 +83,8 @@ static void dropped_compare(struct dropped_search *s, struct mp wanted, struct m
 
 void dropped_check(struct planner *p, struct plan_step *s, struct mp manifest, struct mp stored)
 {
-    struct dropped_search search = {p, s, BUF_INIT};
+    struct dropped_search search = {p, s, !s->key.kind->custom && world_find(p->snapshot, s->key),
+                                    BUF_INIT};
     dropped_compare(&search, manifest, stored);
     buf_free(&search.path);
 }

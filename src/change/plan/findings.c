@@ -13,6 +13,7 @@ static const char *const severity_names[] = {"harm", "warning", "accepted"};
 struct finding {
     struct object_key subject;
     bool is_warning, awaits_program;
+    bool blocks; /* The write or the pods have failed, so nothing shows what would fail next. */
     enum plan_phase phase;
     int gravity;
     const char *text;
@@ -31,9 +32,11 @@ struct finding {
 
 /* --- identifiers --- */
 
+/* An entry for an object that somebody has yet to create must not later accept its deletion. */
 static const char *findings_missing_id(struct planner *p, struct object_key k)
 {
-    return plan_text(p->memory, "missing %s", plan_title(p, k));
+    return plan_text(p->memory, "%s %s", world_find(p->snapshot, k) ? "removed" : "missing",
+                     plan_title(p, k));
 }
 
 /* Returns the object in a message such as `secret "login" not found`, or one without a kind. */
@@ -55,7 +58,7 @@ static struct object_key findings_read_missing(struct planner *p, const struct c
 
 static const char *findings_make_id(struct planner *p, const struct consequence *c)
 {
-    struct object_key missing = findings_read_missing(p, c);
+    struct object_key missing = c->lacks.kind ? c->lacks : findings_read_missing(p, c);
     struct str quota = text_after(c->message, " quota: "), name;
     if (c->missing) return plan_text(p->memory, "missing %s", c->missing);
     if (missing.kind) return findings_missing_id(p, missing);
@@ -69,13 +72,19 @@ static const char *findings_make_id(struct planner *p, const struct consequence 
                      !reason_has(c->reason, TRAIT_PODS | TRAIT_DECIDED | TRAIT_REQUESTED);
     if (is_stable && !c->message.n) buf_printf(&id, " %s", c->text);
     if (c->named.kind) buf_printf(&id, " %s", plan_title(p, c->named));
-    if (is_stable && c->message.n)
+    bool is_bare_refusal = c->reason == SYMPTOM_REFUSED && !c->is_of_pods && !c->field;
+    if ((is_stable || is_bare_refusal) && c->message.n)
         buf_printf(&id, ": %.*s", STR_ARGS(c->message));
     else if (!is_stable && !c->is_of_pods && c->field)
         buf_printf(&id, ": %s", c->field);
-    /* The identifier is copied from a terminal, where it must look as it is. */
-    printable_escape(&id, 0, PRINTABLE_LINE);
-    return arena_text(p->memory, buf_str(&id));
+    if (c->variant) buf_printf(&id, " (%s)", c->variant);
+    /* The identifier is copied from a terminal into an entry, where a star would match more than itself. */
+    buf_auto struct buf plain = BUF_INIT;
+    for (struct str rest = buf_str(&id), part; str_split(&rest, '*', &part);) {
+        printable_put(part, &plain);
+        if (rest.p) buf_puts(&plain, "any");
+    }
+    return arena_text(p->memory, buf_str(&plain));
 }
 
 /* Returns the entry that accepts the identifier, or else one that did until its date, or NULL. */
@@ -107,8 +116,13 @@ static struct finding *findings_origin(struct planner *p, const struct consequen
         return plan_map_get(&p->failing, c->subject);
     if (!text_has(str_of(c->text), "endpoint|endpoints")) return NULL;
     struct finding *origin = plan_map_get(&p->failing, c->named);
-    for (unsigned i = 0; !origin && i < c->affected_count; i++)
-        origin = plan_map_get(&p->failing, c->affected[i]);
+    const struct object *service = world_find(p->changed->world, c->subject);
+    /* A Service that no longer selects the pods would have no endpoints even if they ran. */
+    for (unsigned i = 0; !origin && i < c->affected_count; i++) {
+        const struct object *workload = world_find(p->changed->world, c->affected[i]);
+        if (workload && service_selects(service, object_pod_template(workload)))
+            origin = plan_map_get(&p->failing, c->affected[i]);
+    }
     if (origin && origin->origin) origin = origin->origin;
     return origin && (!origin->is_warning || origin->awaits_program || c->is_warning) ? origin
                                                                                       : NULL;
@@ -150,6 +164,7 @@ void findings_add(struct planner *p, struct consequence *c)
                       : (struct object_key){.name = str_of(plan_text(p->memory, "%s %.*s", text,
                                                                      STR_ARGS(detail)))};
     struct finding *known = plan_map_get(&p->findings, key);
+    c->awaits_program |= supplies_may_rewrite(p, c);
     c->is_warning |= c->awaits_program;
     if (known && (c->is_warning || !known->is_warning)) return;
     /* Warnings must leave room for harm. */
@@ -162,6 +177,7 @@ void findings_add(struct planner *p, struct consequence *c)
         {c->subject.kind, c->subject.ns, str_of(arena_text(p->memory, c->subject.name))},
         c->is_warning,
         c->awaits_program,
+        c->is_of_pods || (c->reason == SYMPTOM_REFUSED && !c->lacks.kind),
         c->is_latent ? PHASE_RESTART : p->phase,
         reason_rows[c->reason].gravity,
         .text = text};
@@ -186,6 +202,11 @@ void findings_excuse(struct planner *p, struct object_key subject)
 
 /* --- judging and grouping --- */
 
+static bool texts_equal(const char *a, const char *b)
+{
+    return a && b && !strcmp(a, b);
+}
+
 static void findings_judge(struct planner *p, struct finding *f)
 {
     const struct finding *root = f->origin ? f->origin : f;
@@ -204,25 +225,26 @@ static int findings_worst_first(const void *left, const void *right)
     return order ? order : strcmp(str_not_null(a->id), str_not_null(b->id));
 }
 
-/* Returns the consequences as a NULL-terminated array. A warning about an object that suffers harm is left out. */
+/* A warning adds nothing if its subject suffers harm, or if the subject's pods fail for the same lack. */
+static bool findings_is_redundant(struct planner *p, const struct finding *f)
+{
+    const struct finding *worse = plan_map_get(&p->harmed, f->subject),
+                         *pods = plan_map_get(&p->failing, f->subject);
+    if (pods && pods != f && f->is_warning && texts_equal(pods->id, f->id)) return true;
+    return f->severity == SEVERITY_WARNING && worse && worse->severity == SEVERITY_HARM;
+}
+
+/* Returns the consequences as a NULL-terminated array. */
 static struct finding **findings_sort(struct planner *p)
 {
     struct finding **all = arena_array(p->memory, struct finding *, p->findings.count + 1), *f;
     size_t count = 0;
     for (size_t i = 0; (f = map_next(&p->findings, &i));) findings_judge(p, f);
-    for (size_t i = 0; (f = map_next(&p->findings, &i));) {
-        const struct finding *worse = plan_map_get(&p->harmed, f->subject);
-        if (f->severity != SEVERITY_WARNING || !worse || worse->severity != SEVERITY_HARM)
-            all[count++] = f;
-    }
+    for (size_t i = 0; (f = map_next(&p->findings, &i));)
+        if (!findings_is_redundant(p, f)) all[count++] = f;
     qsort(all, count, sizeof(struct finding *), findings_worst_first);
     for (unsigned i = 0; i < count; i++) all[i]->index = i;
     return all;
-}
-
-static bool texts_equal(const char *a, const char *b)
-{
-    return a && b && !strcmp(a, b);
 }
 
 static void findings_choose_leaders(struct finding **all)
@@ -294,6 +316,9 @@ struct mp findings_finish(struct planner *p)
     for (struct finding **i = all; *i; i++) {
         const struct finding *f = *i, *root = f->origin ? f->origin : f;
         counts[f->severity]++;
+        if (f->severity == SEVERITY_ACCEPTED && f->blocks)
+            plan_note(p, "limits", "further faults of %s, behind the accepted one",
+                      plan_title(p, f->subject));
         record_list_add(
             &consequences,
             RECORD(FIELD_TEXT("severity", severity_names[f->severity]), FIELD_ITEMS_OF(f->details),

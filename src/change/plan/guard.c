@@ -186,7 +186,9 @@ static bool harm_is_new(struct guard *g, struct mp c)
                    : !text_names(STR(LINK_REASONS), reason) ||
                          mp_is(mp_path(c, "cause.action"), "deleted"))
         return false;
-    if (str_is(reason, "data")) return true;
+    /* A workload that goes back to its earlier volume leaves its data in the claim, where it is safe. */
+    if (str_is(reason, "data"))
+        return !references_is_workload(arena_text(g->memory, value_str(c, "object.resource")));
     const struct versions v = harm_involve_named(&h, mp_get(c, "object"));
     if (!v.now.type) return h.is_unknown;
     /* The undo may be the remedy for a workload that is failing or too small, even if it is not a complete one.

@@ -87,12 +87,11 @@ static void losses_add(struct planner *p, struct map *cascades, const struct obj
         findings_add(
             p, &(struct consequence){SYMPTOM_PREEMPTED, k,
                                      .text = "is removed, and no built-in controller replaces it"});
-    /* Without any manifest, the command that renders them has probably failed. */
     if (runs && is_direct && origin->stage == STAGE_PRUNED)
         findings_add(
             p, &(struct consequence){SYMPTOM_DELETED, k,
                                      "is running, and is deleted because the manifests lack it",
-                                     .is_warning = p->request->count, .cause = origin});
+                                     .is_warning = true, .cause = origin});
     if (!origin || is_direct) return;
     struct cascade *c = plan_map_get(cascades, origin->key);
     if (!c) {

@@ -64,6 +64,7 @@ static void objects_report(struct planner *p, struct symptoms *all)
                                 timeline_key(s->named),
                                 s->message,
                                 .is_warning = s->minor,
+                                .variant = s->type.p,
                                 .fields = s->fields};
         if (s->named && !s->named->present) {
             bool is_reported = kind_has_pods(c.subject.kind) && plan_map_get(&p->supplied, c.named);
@@ -76,7 +77,7 @@ static void objects_report(struct planner *p, struct symptoms *all)
         }
         if (c.reason == SYMPTOM_REFERENCE && s->named &&
             !timeline_at(all->window, s->named, PAIR_AFTER))
-            c.missing = plan_title(p, c.named);
+            c.lacks = c.named;
         /* A running pod keeps the addresses that it has read from a ConfigMap. */
         c.is_latent = c.reason == SYMPTOM_ROUTE && kind_has_pods(c.subject.kind) &&
                       !steps_find_effective(p, c.subject);

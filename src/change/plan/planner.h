@@ -114,6 +114,7 @@ struct planner {
     struct map mutated;       /* The namespaces in which a webhook would have changed a pod. */
     struct program *programs; /* The workloads of the change that have started. */
     struct map supplied;      /* The missing objects that are assumed to be created. */
+    struct map unsupplied;    /* Those that are not, until further programs start. */
     struct map sharing;       /* The workloads whose pods share a volume even without the change. */
     struct map findings, harmed, notes;
     struct map failing; /* The findings of pods and endpoints, from which others can follow. */
@@ -232,6 +233,8 @@ const struct plan_step *supplies_find(struct planner *p, struct object_key k);
 /* Returns whether a pod in the changed fork may count on any key of a ConfigMap or Secret. `o` is NULL if the object is
  * missing. */
 bool supplies_assume(struct planner *p, struct object_key k, const struct object *o);
+/* Creates the step's namespace or ServiceAccount if the team has accepted that it is missing. */
+void supplies_create_accepted(struct planner *p, struct plan_step *s);
 /* Returns whether a program of the change that has already started may do this to objects of the kind. */
 bool supplies_may(struct planner *p, const char *verb, struct object_key k);
 
@@ -245,8 +248,11 @@ struct consequence {
     bool is_of_pods; /* The subject lacks working pods. Later phases do not report that again. */
     bool
         awaits_program; /* It is a warning, as is all that follows from it, because a program may resolve it. */
-    bool is_latent;      /* It shows only when the subject's pods are replaced. */
-    const char *missing; /* What several consequences may lack, if their messages do not name it. */
+    bool is_latent; /* It shows only when the subject's pods are replaced. */
+    /* The object or the other thing that several consequences may lack, if their messages do not name it. */
+    struct object_key lacks;
+    const char *missing;
+    const char *variant; /* What tells it from another consequence with the same words, or NULL. */
     struct object_key affected[TIMELINES_MAX];
     unsigned affected_count;
     /* The cause and its field are set if they are known. They count as certain unless `is_inferred` is set. */
@@ -260,6 +266,9 @@ static inline void consequence_affect(struct consequence *c, struct object_key k
     if (c->affected_count < TIMELINES_MAX) c->affected[c->affected_count++] = k;
 }
 void fields_list(struct planner *p, struct plan_step *s, struct mp before, struct mp after);
+/* Returns whether the harmed workload belongs to a custom resource that the change edits, so that its operator may
+ * replace the pods before they suffer. */
+bool supplies_may_rewrite(struct planner *p, const struct consequence *c);
 /* Reports what the manifest has, but the object that the server has stored for it lacks. */
 void dropped_check(struct planner *p, struct plan_step *s, struct mp manifest, struct mp stored);
 /* Sets the cause if a pod waits for a volume because of a field of a claim or of its workload. */

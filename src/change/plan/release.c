@@ -21,7 +21,7 @@ struct plan_write release_name_hook(struct planner *p, const struct plan_write *
     struct mp metadata = mp_get(w->manifest, "metadata");
     struct str events = release_helm_hook(w->manifest),
                prefix = value_str(metadata, "generateName");
-    if (w->verb != PLAN_APPLY || !events.n) return named;
+    if (w->verb != PLAN_APPLY || !events.n || release_is_in_crds(w->template)) return named;
     if (p->request->helm.skips_hooks ||
         !release_list_has(events, "pre-install|post-install|pre-upgrade|post-upgrade"))
         named.manifest = (struct mp){0};
@@ -279,6 +279,13 @@ static bool release_knows_kind(struct planner *p, struct plan_step *s)
             .field = "kind"});
 }
 
+static bool release_is_empty(const struct plan_request *r)
+{
+    for (size_t i = 0; i < r->count; i++)
+        if (r->writes[i].verb == PLAN_APPLY) return false;
+    return true;
+}
+
 bool release_admits(struct planner *p, struct plan_step *s)
 {
     const struct plan_helm *helm = &p->request->helm;
@@ -287,7 +294,13 @@ bool release_admits(struct planner *p, struct plan_step *s)
             p, &(struct consequence){SYMPTOM_REFUSED, s->key,
                                      "does not exist, so Helm cannot install into it",
                                      .message = STR("create it first, or give --create-namespace"),
-                                     .missing = plan_title(p, s->key), .cause = s});
+                                     .lacks = s->key, .cause = s});
+    if (s->stage == STAGE_PRUNED && release_is_empty(p->request))
+        findings_add(
+            p, &(struct consequence){
+                   SYMPTOM_DELETED, s->key, "is deleted with the whole release",
+                   .message = STR("there are no manifests; check the command that renders them"),
+                   .missing = "manifests", .cause = s});
     if (s->stage == STAGE_DEFINITIONS)
         return p->is_server_side || !world_find(p->changed->world, s->key);
     if (s->stage != STAGE_APPLIED) return true;

@@ -121,8 +121,9 @@ void report_write(struct planner *p, struct buf *out)
             record_list_add(&changes,
                             RECORD(FIELD_TEXT("action", s->outcome ? s->outcome : "unchanged"),
                                    FIELD_VALUE("object", report_object(p, s->key))));
+    struct mp findings = findings_finish(p);
     report_list_notes(p, &unchecked);
-    record_write(out, RECORD(FIELD_TEXT("kind", "Plan"), FIELD_ITEMS_OF(findings_finish(p)),
+    record_write(out, RECORD(FIELD_TEXT("kind", "Plan"), FIELD_ITEMS_OF(findings),
                              FIELD_LIST("notChecked", &unchecked), FIELD_LIST("changes", &changes),
                              FIELD_LIST("deleted", &p->deleted),
                              OMIT_EMPTY(FIELD_TEXT("firstFile", p->request->first_file))));

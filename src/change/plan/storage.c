@@ -245,17 +245,20 @@ static bool storage_has_data(struct planner *p, struct object_key claim)
                    steps_find_effective(p, object_key_of(volume)));
 }
 
-/* Returns what the successor has at the place of the old mount: a mount of the same claim, or else at the same path. */
+/* Returns what the successor has at the path of the old mount, or else its mount of the same claim. *is_moved is set if
+ * it has that claim at another path. */
 static struct mount storage_find_mount(struct planner *p, const struct object *successor,
-                                       struct mount old)
+                                       struct mount old, bool *is_moved)
 {
     struct mount found = {0};
+    *is_moved = false;
     storage_each_mount(it, successor)
     {
         struct mount m = storage_mount(p, successor, it.value);
         bool has_claim = m.claim.kind && str_eq(m.claim.name, old.claim.name),
              has_path = str_eq(m.path, old.path);
-        if (has_claim && str_eq(m.part, old.part)) return m;
+        if (has_claim && has_path && str_eq(m.part, old.part)) return m;
+        *is_moved |= has_claim && !has_path;
         if (has_path || (has_claim && !found.path.n)) found = m;
     }
     return found;
@@ -264,7 +267,8 @@ static struct mount storage_find_mount(struct planner *p, const struct object *s
 static void storage_check_mount(struct planner *p, struct mount old, const struct object *successor,
                                 bool is_certain)
 {
-    const struct mount now = storage_find_mount(p, successor, old);
+    bool is_moved;
+    const struct mount now = storage_find_mount(p, successor, old, &is_moved);
     struct consequence c = {SYMPTOM_DATA,
                             object_key_of(successor),
                             "starts without the DATA in",
@@ -278,7 +282,7 @@ static void storage_check_mount(struct planner *p, struct mount old, const struc
     if (keeps_claim) why = "another directory of that claim";
     if (!now.path.n) why = "no longer a volume";
     /* The program may move its files itself, or may no longer need them. */
-    c.is_warning = !is_certain || keeps_claim || !now.path.n;
+    c.is_warning = !is_certain || is_moved || keeps_claim || !now.path.n;
     c.message = str_of(plan_text(p->memory, "%.*s is %s", STR_ARGS(old.path), why));
     if (!world_find(p->unchanged->world, c.subject)) c.field = "metadata.name";
     findings_add(p, &c);
@@ -307,7 +311,8 @@ static void storage_check_successors(struct planner *p, const struct object *old
                     !workloads_run_once(s->key.kind) && !world_find(p->unchanged->world, s->key)
                 ? world_find(p->changed->world, s->key)
                 : NULL;
-        if (o && storage_share_image(old, o) && storage_find_mount(p, o, m).path.n &&
+        if (o && storage_share_image(old, o) &&
+            storage_find_mount(p, o, m, &(bool){false}).path.n &&
             (is_deleted ||
              mp_same(object_field(old, "spec.selector"), object_field(o, "spec.selector"))))
             storage_check_mount(p, m, o, is_deleted);

@@ -24,10 +24,9 @@ static void supplies_free_roles(void *roles)
     rbac_free(roles);
 }
 
-static const struct rbac *supplies_read_roles(struct planner *p)
+static struct rbac *supplies_read_roles(struct planner *p)
 {
     struct rbac *roles = rbac_new();
-    arena_on_free(p->memory, roles, supplies_free_roles);
     world_each_kind(kind, p->changed->world)
         if (rbac_holds(kind))
             world_each(a, p->changed->world, kind, NULL) rbac_put(roles, a->object);
@@ -90,22 +89,27 @@ static bool supplies_names_output(struct mp value, struct str name, bool is_outp
     return is_output && text_names(mp_str(value), name);
 }
 
-/* Operators name what they create after the custom resource, as "db-app" after "db". */
+/* Operators name what they create after a new custom resource, as "db-app" after "db". */
 static bool supplies_has_operator(struct planner *p, const struct plan_step *s, struct object_key k)
 {
     struct world *w = p->changed->world;
+    bool is_found = false;
     if (k.name.n <= s->key.name.n || k.name.p[s->key.name.n] != '-' ||
-        memcmp(k.name.p, s->key.name.p, s->key.name.n) != 0)
+        memcmp(k.name.p, s->key.name.p, s->key.name.n) != 0 || world_find(p->snapshot, s->key) ||
+        world_find(p->snapshot, k))
         return false;
-    struct program operator= {.roles = supplies_read_roles(p)};
+    struct rbac *roles = supplies_read_roles(p);
     world_each_kind(kind, w)
         if (kind_is_workload(kind) && !kind_has(kind, KIND_REVISION))
-            world_each(a, w, kind, NULL) {
-                operator.user = supplies_user(p, a->object);
-                if (program_may(&operator, "create", k) && program_may(&operator, "watch", s->key))
-                    return true;
+            for (struct actor *a = world_first(w, kind, NULL); a && !is_found;
+                 a = world_next(a, NULL)) {
+                const struct program candidate = {.roles = roles,
+                                                  .user = supplies_user(p, a->object)};
+                is_found = program_may(&candidate, "create", k) &&
+                           program_may(&candidate, "watch", s->key);
             }
-    return false;
+    rbac_free(roles);
+    return is_found;
 }
 
 static bool supplies_names(struct planner *p, const struct plan_step *s, struct object_key k)
@@ -134,39 +138,92 @@ const struct plan_step *supplies_find(struct planner *p, struct object_key k)
     return NULL;
 }
 
+/* A chart may create an empty object for its program to fill. */
+static const struct plan_step *supplies_find_filler(struct planner *p, struct object_key k)
+{
+    const struct program *program =
+        steps_find_effective(p, k) && !object_field(world_find(p->snapshot, k), "data").count
+            ? supplies_find_allowed(p, "update", k)
+            : NULL;
+    return program ? program->step : NULL;
+}
+
 bool supplies_assume(struct planner *p, struct object_key k, const struct object *o)
 {
-    if (!p->is_changing || !kind_has(k.kind, KIND_CONFIG)) return false;
-    /* A chart may create an empty object for its program to fill. */
-    if (o) {
-        const struct program *program = steps_find_effective(p, k) && !object_field(o, "data").count
-                                            ? supplies_find_allowed(p, "update", k)
-                                            : NULL;
-        if (program)
-            plan_note(p, "operators", "%s, which may fill %s", plan_title(p, program->step->key),
-                      plan_title(p, k));
-        return program;
-    }
+    if (!p->is_changing || !kind_has(k.kind, KIND_CONFIG) || object_field(o, "data").count ||
+        plan_map_get(&p->unsupplied, k))
+        return false;
     if (plan_map_get(&p->supplied, k)) return true;
-    const struct supply found = {supplies_find(p, k)};
-    if (!found.by && !findings_accept_missing(p, k)) return false;
-    struct supply *kept = arena_new_of(p->memory, struct supply);
-    *kept = found;
-    plan_map_put(p, &p->supplied, k, kept);
-    return true;
+    struct supply *supply = arena_new_of(p->memory, struct supply);
+    supply->by = o ? supplies_find_filler(p, k) : supplies_find(p, k);
+    bool is_assumed = supply->by || (!o && findings_accept_missing(p, k));
+    plan_map_put(p, is_assumed ? &p->supplied : &p->unsupplied, k, supply);
+    return is_assumed;
+}
+
+struct accepted_search {
+    struct planner *planner;
+    struct plan_step *step;
+};
+
+static void supplies_create(const struct accepted_search *s, struct object_key k)
+{
+    struct planner *p = s->planner;
+    if (!k.name.n || world_find(p->changed->world, k) || plan_map_get(&p->steps_by_key, k) ||
+        !findings_accept_missing(p, k))
+        return;
+    findings_add(p, &(struct consequence){SYMPTOM_REFUSED, s->step->key,
+                                          "is refused until something creates", k, .lacks = k,
+                                          .cause = s->step});
+    struct mp body = plan_keep(p, RECORD(FIELD_MAP("metadata", FIELD_TEXT("name", k.name))));
+    writes_try(p, p->changed, (struct object_key){k.kind, .ns = k.ns},
+               (struct simulation_call){"POST", .body = body});
+}
+
+static void supplies_see_account(void *search, const struct named_reference *r)
+{
+    const struct accepted_search *s = search;
+    if (!strcmp(r->resource, kind_serviceaccount->key))
+        supplies_create(s, (struct object_key){kind_serviceaccount, s->step->key.ns, r->name});
+}
+
+void supplies_create_accepted(struct planner *p, struct plan_step *s)
+{
+    struct accepted_search search = {p, s};
+    if (!p->request->accepted || !p->request->accepted->first || s->verb >= PLAN_DELETE) return;
+    supplies_create(&search, (struct object_key){kind_namespace, NULL, istr_str(s->key.ns)});
+    if (kind_has_pods(s->key.kind))
+        references_each(s->key.kind->key, s->manifest, supplies_see_account, &search);
+}
+
+bool supplies_may_rewrite(struct planner *p, const struct consequence *c)
+{
+    bool is_about_template = c->reason == SYMPTOM_PERMISSIONS || c->reason == SYMPTOM_CONFIG;
+    if (!is_about_template || !kind_has_pods(c->subject.kind)) return false;
+    struct mp owner = object_controller(object_root(world_find(p->snapshot, c->subject)));
+    const struct api_type *t = owner.type ? plan_type_named(p, owner) : NULL;
+    const struct kind *kind = t ? kind_borrow(str_of(t->key)) : NULL;
+    if (!kind || !kind->custom) return false;
+    const struct plan_step *s =
+        steps_find_effective(p, (struct object_key){kind, t->namespaced ? c->subject.ns : NULL,
+                                                    value_str(owner, "name")});
+    for (const struct changed_field *f = s ? s->fields : NULL; f; f = f->next)
+        if (str_starts(str_of(f->path), "spec.")) return true;
+    return false;
 }
 
 /* --- following the fork --- */
 
-/* An init container may create what only the later containers read. */
+/* The program of a workload whose new pods fail has not started, although an init container may create what only the
+ * later containers read. */
 static bool supplies_has_started(struct planner *p, const struct census *census,
                                  const struct plan_step *s)
 {
     const struct workload *w = plan_map_get(&census->by_key, s->key);
     const struct object *o = world_find(p->changed->world, s->key);
-    if (!w || !w->pods)
-        return o && (s->key.kind == kind_job || s->key.kind == kind_cronjob) && !(w && w->lacking);
-    if (w->ready || !w->failing) return w->ready;
+    if (!w || !w->failing)
+        return o && !(w && w->lacking) && !mp_bool(object_field(o, "spec.suspend"), false) &&
+               (workloads_run_once(s->key.kind) || (w && w->ready));
     struct str waiting =
         value_str(mp_at(status_path(w->failing->status, "containerStatuses"), 0), "name");
     return object_field(w->failing, "spec.initContainers").count &&
@@ -177,18 +234,20 @@ static bool supplies_has_started(struct planner *p, const struct census *census,
 /* Returns whether a further program has started. */
 static bool supplies_list_programs(struct planner *p, const struct census *census)
 {
-    const struct rbac *roles = NULL;
+    struct rbac *roles = NULL;
     plan_each_step(s, p) {
         if (!s->has_effect || s->has_run || s->verb >= PLAN_DELETE || !kind_has_pods(s->key.kind) ||
             !supplies_has_started(p, census, s))
             continue;
         struct program *program = arena_new_of(p->memory, struct program);
-        if (!roles) roles = supplies_read_roles(p);
+        if (!roles) arena_on_free(p->memory, roles = supplies_read_roles(p), supplies_free_roles);
         *program = (struct program){
             s, roles, supplies_user(p, world_find(p->changed->world, s->key)), p->programs};
         p->programs = program;
         s->has_run = true;
     }
+    map_free(&p->unsupplied);
+    p->unsupplied = (struct map){0};
     return roles;
 }
 
@@ -204,19 +263,21 @@ static void supplies_see_reference(void *search, const struct named_reference *r
     const struct object_key k = {kind_builtin_by_key(str_of(r->resource)), s->workload->id->ns,
                                  r->name};
     const struct supply *supply = plan_map_get(&p->supplied, k);
-    if (!supply || world_find(p->changed->world, k) ||
-        mp_bool(mp_get(r->source, "optional"), false))
+    const struct object *o = supply ? world_find(p->changed->world, k) : NULL;
+    bool needs_key = mp_get(r->source, "key").type || mp_get(r->source, "items").count;
+    if (!supply || mp_bool(mp_get(r->source, "optional"), false) ||
+        (o && (!needs_key || object_field(o, "data").count)))
         return;
-    const char *message = supply->by ? plan_text(p->memory, "%s may create %.*s",
-                                                 plan_title(p, supply->by->key), STR_ARGS(k.name))
-                                     : NULL;
-    if (message)
-        plan_note(p, "operators", "%s, which may create %.*s", plan_title(p, supply->by->key),
-                  STR_ARGS(k.name));
-    findings_add(p, &(struct consequence){SYMPTOM_CONFIG, object_key_of(s->workload),
-                                          "cannot start its pods until something creates", k,
-                                          str_of(message), .awaits_program = supply->by,
-                                          .missing = plan_title(p, k)});
+    const char *verb = o ? "fill" : "create",
+               *by = supply->by ? plan_title(p, supply->by->key) : NULL;
+    if (by) plan_note(p, "operators", "%s, which may %s %.*s", by, verb, STR_ARGS(k.name));
+    findings_add(
+        p,
+        &(struct consequence){
+            SYMPTOM_CONFIG, object_key_of(s->workload),
+            plan_text(p->memory, "cannot start its pods until something %ss", verb), k,
+            str_of(by ? plan_text(p->memory, "%s may %s %.*s", by, verb, STR_ARGS(k.name)) : NULL),
+            .awaits_program = by, .lacks = k});
 }
 
 void supplies_report(struct planner *p)

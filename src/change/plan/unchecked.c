@@ -51,6 +51,15 @@ void unchecked_note_webhooks(void *planner, struct review *r, const struct objec
         if (stays_down && unchecked_is_down(p, p->changed, it.value))
             result_refuse(&r->result, 403, "Forbidden", "the webhook %.*s of %.*s has no endpoints",
                           STR_ARGS(value_str(it.value, "name")), STR_ARGS(k.name));
+        /* Whether the API server has already seen a new configuration is a race, which the webhook's pods never win. */
+        if (p->phase == PHASE_NOW && r->kind->custom && !world_find(p->snapshot, k) &&
+            unchecked_is_down(p, p->changed, it.value))
+            findings_add(p,
+                         &(struct consequence){
+                             SYMPTOM_REFUSED, k,
+                             plan_text(p->memory, "may refuse the %s of this change", r->kind->key),
+                             .message = STR("they are sent before the webhook's pods are ready"),
+                             .is_warning = true, .cause = steps_find_effective(p, k)});
         if (r->kind == kind_pod && r->phase == REVIEW_MUTATE && r->ns)
             map_put(&p->mutated, r->ns, strlen(r->ns), p);
     }

@@ -134,7 +134,8 @@ static int writing_apply(struct writing *w)
     struct str earlier = release_annotation(w->live, LAST_APPLIED_ANNOTATION);
     const struct object *read = world_find(w->planner->snapshot, w->step->key);
     uint64_t version;
-    /* An exported object is current if it has the cluster's version, whatever the fork's controllers have written since. */
+    /* An exported object is current if it has the cluster's version, whatever the fork's controllers have written
+     * since. */
     if (read && str_to_u64(value_str(w->manifest, "metadata.resourceVersion"), &version) &&
         version == read->revision)
         writing_set_version(w);
@@ -195,7 +196,10 @@ static int writing_as_helm(struct writing *w)
     if (is_member && w->live.type && r->helm.replaces) return writing_replace(w);
     if (is_server_side)
         return writing_send(w, "PATCH", "application/apply-patch+yaml", w->manifest);
-    if (!is_member || !w->live.type) return writing_send(w, "POST", NULL, w->manifest);
+    /* An installation creates whatever did not exist at its start, even if it has created the object itself since. */
+    bool is_new = r->helm.was_asked && !p->is_upgrade && snapshot_knows(p, w->step->key) &&
+                  !world_find(p->snapshot, w->step->key);
+    if (!is_member || is_new || !w->live.type) return writing_send(w, "POST", NULL, w->manifest);
     struct mp previous = writing_previous(w);
     /* Helm compares the two manifests of a custom resource, and so leaves other changes of it alone. */
     bool ignores_live = !w->schema && w->step->previous.type;
@@ -286,6 +290,7 @@ static bool writing_begin(struct writing *w)
                     &built_in))
         w->schema = built_in->type;
     if (p->request->release && !release_admits(p, s)) return false;
+    supplies_create_accepted(p, s);
     if (s->has_new_type && s->verb == PLAN_APPLY && !p->request->release) {
         w->missing = plan_text(p->memory, "kind %s in %s", s->type.kind, s->type.api_version);
         writing_report(w, true, "is refused until its CRD exists, so apply that first", STR(""),

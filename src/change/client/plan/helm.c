@@ -1,5 +1,6 @@
-/* Asks the user's own Helm what `helm upgrade --install` would write. A dry run of that command is exact, apart from the
- * directory `crds`: it neither prints those CRDs nor lets the templates see their kinds. `helm template` does both. */
+/* Asks the user's own Helm what `helm upgrade --install` would write. A dry run of that command is exact, apart from
+ * the directory `crds`: it neither prints those CRDs nor lets the templates see their kinds. `helm template` does
+ * both. */
 #include "change/client/plan/gathering.h"
 
 #include "base/files.h"
@@ -10,6 +11,7 @@
 #include "proto/codec/json.h"
 
 #include <unistd.h>
+#include <zlib.h>
 
 /* These options would make Helm write, print something else, or look at another cluster or namespace. */
 #define REFUSED_OPTIONS "--|--dry-run|--output|--hide-secret|--namespace|--debug|--help"
@@ -31,6 +33,21 @@ struct helm {
     struct error *err;
 };
 
+static int helm_note_files(struct helm *h, struct str list, bool has_keys)
+{
+    struct gathering *g = h->gathering;
+    for (struct str file; str_split(&list, ',', &file);) {
+        if (has_keys) file = text_after(file, "=");
+        if (str_is(file, "-") || str_starts(file, "/dev/"))
+            return error_set(h->err, E_INVALID,
+                             "Helm reads the values more than once, so they must be in a file");
+        if (has_keys) continue;
+        origins_add_values(g, arena_text(g->memory, file));
+        inputs_note_path(g, arena_text(g->memory, file));
+    }
+    return 0;
+}
+
 static int helm_read_option(struct helm *h, const char *const *word)
 {
     struct gathering *g = h->gathering;
@@ -38,22 +55,22 @@ static int helm_read_option(struct helm *h, const char *const *word)
     struct str value = str_of(*word), name;
     str_split(&value, '=', &name);
     bool is_short = name.n > 1 && name.p[0] == '-' && name.p[1] != '-',
-         is_on = !str_is(value, "false");
+         is_on = !str_is_one_of(value, "0|f|F|false|False|FALSE");
     if (str_is_one_of(name, REFUSED_OPTIONS) || str_starts(name, "--kube") ||
         (is_short && !strchr("fi", name.p[1])) || (is_short && name.p[1] == 'i' && name.n > 2))
         return error_set(h->err, E_INVALID,
                          "%.*s cannot be passed on to Helm, because the plan chooses its cluster, "
                          "namespace and output",
                          STR_ARGS(name));
-    if (str_is_one_of(name, "-f|--values") && (value.n || word[1]))
-        for (struct str rest = value.n ? value : str_of(word[1]), file;
-             str_split(&rest, ',', &file);) {
-            if (str_is(file, "-") || str_starts(file, "/dev/"))
-                return error_set(h->err, E_INVALID,
-                                 "Helm reads the values more than once, so they must be in a file");
-            origins_add_values(g, arena_text(g->memory, file));
-            inputs_note_path(g, arena_text(g->memory, file));
-        }
+    if (str_starts(name, "-f") && name.n > 2) {
+        value = str_of(*word + 2);
+        name.n = 2;
+    }
+    bool names_files = str_is_one_of(name, "-f|--values|--set-file") && (value.n || word[1]);
+    int rc = names_files
+                 ? helm_note_files(h, value.n ? value : str_of(word[1]), str_is(name, "--set-file"))
+                 : 0;
+    if (rc) return rc;
     helm->creates_namespace |= is_on && str_is(name, "--create-namespace");
     helm->takes_ownership |= is_on && str_is(name, "--take-ownership");
     helm->replaces |= is_on && str_is_one_of(name, "--force|--force-replace");
@@ -153,6 +170,26 @@ static int helm_add_release(struct helm *h, struct mp release)
     return inputs_add_rendered(g, "the output of Helm", buf_str(&text), h->err);
 }
 
+/* Helm stores the JSON of a release in one Secret or ConfigMap, compressed and in Base64. Its compressor differs a
+ * little from this one, so a release that is just at the limit passes. */
+static void helm_check_size(struct helm *h)
+{
+    enum { RECORD_MAX = 1 << 20, MARGIN = RECORD_MAX / 50 };
+    const char *driver = getenv("HELM_DRIVER");
+    if (h->out.len < RECORD_MAX / 2 || (driver && str_is_one_of(str_of(driver), "sql|memory")))
+        return;
+    uLongf size = compressBound(h->out.len);
+    mem_auto Bytef *compressed = mem_alloc(size);
+    if (compress2(compressed, &size, (const Bytef *)h->out.data, h->out.len, Z_BEST_COMPRESSION) ==
+            Z_OK &&
+        size / 3 * 4 > RECORD_MAX + MARGIN)
+        h->gathering->request.helm.failure =
+            plan_text(h->gathering->memory,
+                      "its record would have about %lu KiB, and Kubernetes stores at most 1024; "
+                      "leave files out with .helmignore",
+                      size / 3 * 4 >> 10);
+}
+
 static int helm_dry_run(struct helm *h)
 {
     const struct gathering *g = h->gathering;
@@ -162,6 +199,7 @@ static int helm_dry_run(struct helm *h)
                             g->request.release, g->inputs->chart),
                       g->inputs->helm_arguments);
     if (!rc) rc = helm_parse(h, &release);
+    if (!rc) helm_check_size(h);
     return rc ? rc : helm_add_release(h, release);
 }
 
@@ -243,9 +281,14 @@ static int helm_install(struct helm *h)
     if (has_new && (rc = helm_template(h, is_third, &writes, &count))) return rc;
     size_t others = count - helm_keep(g, writes, count, true), from = g->writes.len;
     rc = helm_dry_run(h);
-    /* The dry run is the better rendering, unless it has failed for lack of the new kinds or has left their objects out. */
-    bool has_missed = rc ? rc == E_IO && text_has(buf_str(&h->errors), REJECTIONS)
-                         : (g->writes.len - from) / sizeof *writes < others;
+    /* The dry run is the better rendering, unless it has failed for lack of the new kinds or has left their objects
+     * out. */
+    bool lacks_kind = rc == E_IO && text_has(buf_str(&h->errors), "no matches for kind");
+    if (lacks_kind && g->request.helm.lacks_crds)
+        return error_set(h->err, E_UNSUPPORTED,
+                         "the chart renders only with a cluster, but uses kinds that the cluster "
+                         "lacks; apply its CRDs first");
+    bool has_missed = rc ? lacks_kind : (g->writes.len - from) / sizeof *writes < others;
     if (!has_new || !has_missed) return rc;
     g->writes.len = from;
     helm_keep(g, writes, count, false);

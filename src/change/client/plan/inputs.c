@@ -27,15 +27,24 @@ void inputs_note_path(struct gathering *g, const char *path)
         option_list_add(known, directory);
 }
 
-/* Helm names the source before each template's manifest, but only once for a whole file of the directory `crds`. */
+/* Helm names the source before each template's manifest, but only once for a whole file of the directory `crds`. Such a
+ * file may have comments of its own from the chart that it was generated from. */
 static struct str inputs_template(struct gathering *g, const struct yaml_place *place)
 {
     static const char mark[] = "# Source: ";
-    struct str comment = text_after(place->text, mark), path;
-    if (!comment.n)
-        for (struct str rest = place->lead; (rest = text_after(rest, mark)).n;) comment = rest;
-    if (text_line(&comment, &path)) return str_of(arena_text(g->memory, path));
-    return release_is_in_crds(g->template) ? g->template : (struct str){0};
+    const struct str texts[] = {place->lead, place->text};
+    struct str found = release_is_in_crds(g->template) ? g->template : (struct str){0}, path;
+    for (size_t i = 0; i < COUNT_OF(texts); i++)
+        for (struct str rest = texts[i];
+             (rest = text_after(rest, mark)).n && text_line(&rest, &path);) {
+            struct str own = found, other = path, own_chart, other_chart;
+            if (release_is_in_crds(found) && str_split(&own, '/', &own_chart) &&
+                str_split(&other, '/', &other_chart) && !str_eq(own_chart, other_chart))
+                continue;
+            found = str_of(arena_text(g->memory, path));
+            if (i) break;
+        }
+    return found;
 }
 
 static void inputs_add(struct gathering *g, struct mp manifest, struct yaml_place place)
@@ -90,9 +99,11 @@ static int inputs_read_file(struct gathering *g, const char *path, struct error 
     struct stat st;
     bool is_directory = !stat(path, &st) && S_ISDIR(st.st_mode);
     /* Helm deletes a release that has no manifests, and the plan counts that as harm. */
-    if (rc || before != g->writes.len ||
-        (g->request.release && g->verb == PLAN_APPLY && !is_directory))
-        return rc;
+    const struct plan_inputs *in = g->inputs;
+    bool is_whole_release = g->request.release && g->verb == PLAN_APPLY && !is_directory &&
+                            in->files.count == 1 && !strcmp(in->files.items[0], path) &&
+                            !in->kustomizations.count;
+    if (rc || before != g->writes.len || is_whole_release) return rc;
     /* A command that fails earlier in a pipeline leaves an empty input, which must not pass as harmless. */
     return error_set(
         err, E_INVALID, "%s has no manifests%s", strcmp(path, "-") ? path : "standard input",
@@ -159,8 +170,9 @@ static int inputs_read_accepted(struct gathering *g, struct accepted *accepted, 
     for (size_t i = 0; !rc && i < given.count; i++)
         rc = inputs_read_accepted_file(accepted, given.items[i], err);
     if (given.count || !g->inputs->finds_accepted) return rc;
-    if (!g->directories.count) option_list_add(&g->directories, ".");
-    for (size_t i = 0; !rc && i < g->directories.count; i++) {
+    option_list_add(&g->directories, ".");
+    /* The current directory counts only if no other has the file. */
+    for (size_t i = 0; !rc && i < g->directories.count - (seen.count > 0); i++) {
         const char *path = inputs_accepted_path(g, g->directories.items[i]);
         mem_auto char *real = realpath(path, NULL);
         if (real && !map_put(&seen, arena_text(g->memory, str_of(real)), strlen(real), g))

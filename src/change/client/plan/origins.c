@@ -10,7 +10,9 @@
 #include "proto/codec/json.h"
 #include "proto/codec/yaml.h"
 
-enum { NESTING_MAX = 8, KUSTOMIZATIONS_MAX = 200 };
+enum { NESTING_MAX = 8, KUSTOMIZATIONS_MAX = 200, SHORT_FILE_LINES = 200 };
+/* A line may have a part of the value, the whole value, or the value under a similar key. */
+enum { SCORE_PART = 1, SCORE_VALUE, SCORE_KEY };
 
 /* A file of settings, such as values or a kustomization, or a manifest that a kustomization names. */
 struct origin {
@@ -23,7 +25,8 @@ static void origins_add(struct gathering *g, struct yaml_place place, struct mp 
 {
     struct origin *o = arena_new_of(g->memory, struct origin);
     place.file = arena_text(g->memory, str_of(place.file));
-    place.text.p = arena_text(g->memory, place.text);
+    /* The items of a List share one copy of its text. */
+    place.text.p = place.item > 1 ? g->origins->place.text.p : arena_text(g->memory, place.text);
     *o = (struct origin){place, mp_read(arena_text(g->memory, manifest.raw), manifest.raw.n),
                          g->origins};
     g->origins = o;
@@ -110,8 +113,9 @@ static int line_score(struct str line, struct str field, struct mp value, struct
     if (!line_split(line, &key, &given) || !given.n) return 0;
     bool has_key =
         key.n >= STEM && last.n >= STEM ? !memcmp(key.p, last.p, STEM) : str_eq(key, last);
-    if (str_eq(given, text)) return has_key ? 3 : value.type == MP_STR && text.n > 2 ? 2 : 0;
-    return value.type == MP_STR && given.n > 3 && text_names(text, given);
+    if (str_eq(given, text))
+        return has_key ? SCORE_KEY : value.type == MP_STR && text.n > 2 ? SCORE_VALUE : 0;
+    return value.type == MP_STR && given.n > 3 && text_names(text, given) ? SCORE_PART : 0;
 }
 
 struct guess {
@@ -127,10 +131,18 @@ static void origins_search_settings(const struct origin *o, struct str field, st
     if (value.type <= MP_NIL || value.type >= MP_ARRAY) return;
     if (value.type != MP_STR) json_write(value, &json);
     struct str rest = o->place.text, line, text = value.type == MP_STR ? value.s : buf_str(&json);
-    for (size_t number = 1; text_line(&rest, &line); number++) {
+    struct guess found = {0};
+    size_t number = 0, equals = 0;
+    while (text_line(&rest, &line)) {
         int score = line_score(line, field, value, text);
-        if (score > best->score) *best = (struct guess){o->place.file, number, score};
+        number++;
+        equals = score > found.score ? 1 : equals + (score == found.score);
+        if (score > found.score) found = (struct guess){o->place.file, number, score};
     }
+    /* The defaults of a large chart have nearly any word somewhere. */
+    bool is_clear =
+        equals == 1 && (found.score == SCORE_KEY || str_is(key_of_path(field), "image"));
+    if (found.score > best->score && (is_clear || number <= SHORT_FILE_LINES)) *best = found;
 }
 
 /* A template is no YAML, so its lines are searched for the keys of the path, one after another. */
@@ -138,9 +150,8 @@ static struct guess origins_search_template(struct gathering *g, const struct pl
                                             struct str field, struct mp value)
 {
     buf_auto struct buf text = BUF_INIT;
-    struct guess found = {
-        plan_text(g->memory, "%s", origins_join(g, g->inputs->chart, text_after(w->template, "/"))),
-        .line = 1};
+    struct guess found = {origins_join(g, g->inputs->chart, text_after(w->template, "/")),
+                          .line = 1};
     if (!w->template.n || text_file_read(found.file, &text, NULL)) return (struct guess){0};
     struct str rest = buf_str(&text), line, key, given;
     for (struct str wanted = STR("kind"); wanted.n;) {
@@ -152,7 +163,7 @@ static struct guess origins_search_template(struct gathering *g, const struct pl
                  !mp_is(mp_get(w->manifest, "kind"), arena_text(g->memory, given))))
                 continue;
             found.line = number;
-            found.score = value.type == MP_STR && str_eq(given, value.s) ? 3 : 0;
+            found.score = value.type == MP_STR && str_eq(given, value.s) ? SCORE_KEY : 0;
             rest = ahead;
             break;
         }
@@ -178,7 +189,7 @@ const char *origins_find(struct plan_locator *locator, const struct plan_write *
             !mp_has_text(mp_path(w->manifest, "metadata.name"),
                          value_str(o->manifest, "metadata.name")))
             continue;
-        int score = value.type && mp_has_part(o->manifest, value) ? 3 : 0;
+        int score = value.type && mp_has_part(o->manifest, value) ? SCORE_KEY : 0;
         if (score > best.score || !best.score)
             best = (struct guess){o->place.file, yaml_place_line(&o->place, field), score};
     }

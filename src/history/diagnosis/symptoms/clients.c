@@ -3,6 +3,8 @@
 #include "history/diagnosis/window/addresses.h"
 #include "proto/scalar/address.h"
 
+#include <ctype.h>
+
 enum { ADDRESSES_MAX = 256 };
 
 struct client {
@@ -31,6 +33,9 @@ static struct timeline *client_resolve(const struct client *c, struct str host)
 {
     struct window *w = c->window;
     struct timelines known = {0};
+    char *lower = arena_text(w->arena, host);
+    for (char *at = lower; *at; at++) *at = (char)tolower((unsigned char)*at);
+    host = str_of(lower);
     struct str labels[4] = {0}, rest = host, ns = c->workload->ns;
     unsigned count = 0;
     uint64_t number;
@@ -65,7 +70,13 @@ static bool client_has(const struct client *c, const struct named_address *a)
     return false;
 }
 
-/* Returns the working address whose place the new one takes, or NULL. */
+static bool client_is_behind(const struct client *c, const struct timeline *service)
+{
+    return service_selects(service->present, c->pod);
+}
+
+/* Returns the working address whose place the new one takes, or NULL. A program that names its own Service probably
+ * only announces it. */
 static const struct named_address *client_find_replaced(const struct client *before,
                                                         const struct client *after,
                                                         const struct named_address *a)
@@ -73,7 +84,8 @@ static const struct named_address *client_find_replaced(const struct client *bef
     for (const struct named_address *old = before->addresses;
          old < before->addresses + before->count; old++)
         if (str_eq(old->setting, a->setting) && !client_has(after, old) &&
-            client_reaches(before, old))
+            client_reaches(before, old) &&
+            !client_is_behind(before, client_resolve(before, old->host)))
             return old;
     return NULL;
 }
@@ -105,19 +117,24 @@ static void client_check_address(struct symptoms *all, const struct client *befo
                                  const struct client *after, const struct named_address *a)
 {
     struct window *w = all->window;
-    if (client_has(before, a) || client_reaches(after, a)) return;
+    /* A proxy's file may define a name of its own for its servers. */
+    if (client_has(before, a) || client_reaches(after, a) ||
+        text_names(buf_str(&after->text),
+                   str_of(window_printf(w, "upstream %.*s", STR_ARGS(a->host)))))
+        return;
     const struct named_address *old = client_find_replaced(before, after, a);
     struct symptom s = {SYMPTOM_ROUTE, after->workload, .named = client_resolve(after, a->host),
                         .fields = "env|args|command|data"};
-    /* A further search domain may resolve a short name. */
-    s.minor = !old || !s.named ||
+    /* A bare word in the place of a URL or of HOST:PORT may be a value such as "none", and a further search domain may
+     * resolve a short name. */
+    s.minor = !old || !s.named || (old->port && !a->port && !memchr(a->host.p, '.', a->host.n)) ||
               (!s.named->present && mp_path(after->pod, "spec.dnsConfig.searches").count);
     if (!s.named) {
         if (!old || !(s.text = client_doubt(after, old, a))) return;
         s.named = client_resolve(before, old->host);
     } else if (timeline_at(w, s.named, PAIR_AFTER)) {
         s.text = "connects to a port that is missing from";
-        if (!old && (!a->is_certain || service_selects(s.named->present, after->pod))) return;
+        if (!old && (!a->is_certain || client_is_behind(after, s.named))) return;
     } else {
         s.text = "connects to the missing";
         /* A deleted Service has a symptom of its own, and a short word that was never an address may be anything. */
@@ -173,6 +190,25 @@ static enum resolver client_resolver(const struct client *c, const char **why)
                : RESOLVES_FULL_NAMES;
 }
 
+/* Returns a Service that the client names in a form that it can no longer resolve, or NULL. */
+static struct timeline *client_find_unresolved(const struct client *c, enum resolver resolver)
+{
+    struct ip ip;
+    for (const struct named_address *a = c->addresses; a < c->addresses + c->count; a++) {
+        bool is_resolved = ip_parse(a->host, &ip) ||
+                           (resolver == RESOLVES_FULL_NAMES && text_after(a->host, ".svc.").n);
+        if (!is_resolved && client_reaches(c, a)) return client_resolve(c, a->host);
+    }
+    /* A variable of any name may hold nothing but the name of a Service. */
+    pod_each_container(container, mp_get(c->pod, "spec"))
+        mp_path_each(it, container.value, "env")
+            window_each_named(t, c->window, value_str(it.value, "value"))
+                if (t->kind == kind_service && str_eq(t->ns, c->workload->ns) && t->present &&
+                    !client_is_behind(c, t))
+                    return t;
+    return NULL;
+}
+
 static void client_check_resolver(struct symptoms *all, const struct client *before,
                                   const struct client *after)
 {
@@ -181,14 +217,8 @@ static void client_check_resolver(struct symptoms *all, const struct client *bef
                   is = client_resolver(after, &why);
     struct symptom s = {SYMPTOM_NETWORK, after->workload, .message = str_of(why),
                         .fields = "dnsPolicy|hostNetwork|dnsConfig"};
-    struct ip ip;
     if (is >= was || was < RESOLVES_FULL_NAMES) return;
-    for (const struct named_address *a = after->addresses;
-         a < after->addresses + after->count && !s.named; a++) {
-        bool is_resolved =
-            ip_parse(a->host, &ip) || (is == RESOLVES_FULL_NAMES && text_after(a->host, ".svc.").n);
-        if (!is_resolved && client_reaches(after, a)) s.named = client_resolve(after, a->host);
-    }
+    s.named = client_find_unresolved(after, is);
     if (!s.named && (!before->pod.type || is == RESOLVES_FULL_NAMES)) return;
     s.text = s.named ? "cannot resolve the name of" : "no longer uses the cluster's DNS";
     s.minor = !s.named || !before->pod.type || is == RESOLVES_UNKNOWN;

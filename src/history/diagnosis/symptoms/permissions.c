@@ -1,5 +1,6 @@
 /* Checks that the ServiceAccounts of workloads, and the users whose requests are denied, keep their permissions. */
 #include "api/auth/roles/rbac.h"
+#include "base/digest.h"
 #include "history/diagnosis/symptoms/finders.h"
 #include "proto/object/named.h"
 
@@ -264,6 +265,7 @@ struct loss_list {
     struct str ns;
     struct map seen;
     struct buf text;
+    uint32_t checksum; /* It covers the losses that the text only counts, in any order. */
 };
 
 /* Nobody can use a permission for a resource that the cluster does not serve. The exceptions are these verbs, which
@@ -283,8 +285,11 @@ static bool list_access(void *list, const struct rbac_access *granted)
     const char *text = window_printf(l->all->window, "%.*s %.*s%s%.*s", STR_ARGS(a.verb),
                                      STR_ARGS(a.path.p ? a.path : a.resource),
                                      a.subresource.n ? "/" : "", STR_ARGS(a.subresource));
-    if (!map_put(&l->seen, text, strlen(text), l) && l->seen.count <= LOSSES_NAMED)
+    if (map_put(&l->seen, text, strlen(text), l)) return true;
+    if (l->seen.count <= LOSSES_NAMED)
         buf_printf(&l->text, "%s%s", l->text.len ? ", " : "it may no longer ", text);
+    else
+        l->checksum += crc32c(0, text, strlen(text));
     return l->seen.count < ACCESSES_MAX;
 }
 
@@ -323,13 +328,15 @@ void compare_permissions(struct symptoms *all, struct timeline *workload, struct
                                                      timeline_template(w, workload, PAIR_AFTER));
     if (l.text.len)
         symptoms_add(
-            all, &(struct symptom){
-                     SYMPTOM_PERMISSIONS, workload,
-                     .text = is_replaced
-                                 ? "runs another program, and loses permissions that it had through"
-                                 : "loses permissions that it had through",
-                     .named = old, .message = str_of(arena_text(w->arena, buf_str(&l.text))),
-                     .minor = is_replaced});
+            all,
+            &(struct symptom){
+                SYMPTOM_PERMISSIONS, workload,
+                .text = is_replaced
+                            ? "runs another program, and loses permissions that it had through"
+                            : "loses permissions that it had through",
+                .named = old, .message = str_of(arena_text(w->arena, buf_str(&l.text))),
+                .minor = is_replaced,
+                .type = str_of(l.checksum ? window_printf(w, "%08" PRIx32, l.checksum) : NULL)});
     map_free(&l.seen);
     buf_free(&l.text);
 }

@@ -5,6 +5,8 @@
 
 #include <inttypes.h>
 
+enum { LOST_TEXT_MAX = 200 };
+
 static void route_loses(struct symptoms *all, struct timeline *t, bool minor, const char *fields,
                         const char *text, const char *message)
 {
@@ -142,7 +144,8 @@ static void check_addresses(struct symptoms *all, struct timeline *t)
 
 /* --- Ingresses and routes --- */
 
-/* These fields say where requests go, and not which ones are accepted. Other checks find the targets that are broken. */
+/* These fields say where requests go, and not which ones are accepted. Other checks find the targets that are
+ * broken. */
 static bool is_target(struct str key)
 {
     return str_is_one_of(
@@ -169,13 +172,52 @@ static void put_lost_values(struct mp before, struct str key, struct mp after, s
     mp_each(it, before)
         if (!is_target(it.key)) put_lost_values(it.value, it.map ? it.key : key, after, out);
     if (before.type == MP_MAP || before.type == MP_ARRAY || mp_has_part(after, before) ||
-        out->len > 200)
+        out->len > LOST_TEXT_MAX)
         return;
     buf_printf(out, "%s%.*s ", out->len ? ", " : "", STR_ARGS(key));
     if (before.type == MP_STR)
         buf_append(out, before.s.p, before.s.n);
     else
         json_write(before, out);
+}
+
+static bool path_covers(struct mp path, struct mp old)
+{
+    struct str prefix = value_str(path, "path"), wanted = value_str(old, "path");
+    bool is_exact = mp_is(mp_get(path, "pathType"), "Exact");
+    if (is_exact) return mp_is(mp_get(old, "pathType"), "Exact") && str_eq(prefix, wanted);
+    while (str_ends(prefix, "/")) prefix.n--;
+    return wanted.n >= prefix.n && str_eq(prefix, (struct str){wanted.p, prefix.n}) &&
+           (wanted.n == prefix.n || wanted.p[prefix.n] == '/');
+}
+
+static bool ingress_serves(struct mp spec, struct str host, struct mp old)
+{
+    mp_path_each(rule, spec, "rules") {
+        struct str own = value_str(rule.value, "host");
+        bool has_host =
+            !own.n || str_eq(own, host) ||
+            (str_starts(own, "*.") && str_eq(text_after(own, "."), text_after(host, ".")));
+        mp_path_each(it, rule.value, "http.paths")
+            if (has_host && path_covers(it.value, old)) return true;
+    }
+    return false;
+}
+
+static void check_ingress_rules(struct symptoms *all, struct timeline *t)
+{
+    buf_auto struct buf lost = BUF_INIT;
+    mp_path_each(rule, object_root(t->first), "spec.rules")
+        mp_path_each(it, rule.value, "http.paths") {
+            struct str host = value_str(rule.value, "host");
+            if (lost.len < LOST_TEXT_MAX &&
+                !ingress_serves(object_field(t->present, "spec"), host, it.value))
+                buf_printf(&lost, "%s%.*s%.*s", lost.len ? ", " : "", STR_ARGS(host),
+                           STR_ARGS(value_str(it.value, "path")));
+        }
+    if (lost.len)
+        route_loses(all, t, true, "rules", "no longer serves a part of its rules",
+                    arena_text(all->window->arena, buf_str(&lost)));
 }
 
 static void check_offers(struct symptoms *all, struct timeline *t)
@@ -185,7 +227,8 @@ static void check_offers(struct symptoms *all, struct timeline *t)
          str_split(&rest, '|', &key);) {
         buf_auto struct buf lost = BUF_INIT;
         struct mp before = mp_get_str(was, key), after = mp_get_str(is, key);
-        if (offer_is_kept(before, after)) continue;
+        if (offer_is_kept(before, after) || (t->kind == kind_ingress && str_is(key, "rules")))
+            continue;
         put_lost_values(before, key, after, &lost);
         route_loses(
             all, t, true, arena_text(all->window->arena, key),
@@ -203,6 +246,7 @@ void compare_routes(struct symptoms *all, struct timeline *t)
         check_addresses(all, t);
         if (!mp_is(object_field(t->present, "spec.type"), "ExternalName")) check_ports(all, t);
     } else if (t->kind == kind_ingress || gateway_kind_of(t->kind) != GATEWAY_KINDS) {
+        if (t->kind == kind_ingress) check_ingress_rules(all, t);
         check_offers(all, t);
     }
 }

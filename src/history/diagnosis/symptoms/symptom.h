@@ -30,7 +30,9 @@ struct symptom {
     bool was_ready; /* The pod itself had worked before. */
     bool requested; /* The endpoints are missing because their workload wants no pods. */
     bool planned; /* The endpoints are missing because their pods are being replaced or retired. */
-    struct str type; /* The type of the condition, the reason of the Warning, or the user. */
+    /* The type of the condition, the reason of the Warning, or the user. In a plan, it is a C string that tells
+     * symptoms with the same words apart. */
+    struct str type;
     const struct past_event *sign; /* The event in which the symptom showed. */
     /* The change that directly produced the symptom, if that is known without a diagnosis, and how it is known. */
     struct object_change *trigger;

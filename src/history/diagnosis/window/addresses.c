@@ -34,6 +34,16 @@ static unsigned find_sibling_port(struct str text, struct str setting)
     return rest.n && str_split(&rest, '\n', &value) ? port_of(value) : 0;
 }
 
+/* CART_SERVICE holds an address, but SERVICE_ACCOUNT does not. */
+static bool names_address(struct str setting)
+{
+    buf_auto struct buf words = BUF_INIT;
+    if (!setting.n || setting.n > SETTING_MAX) return false;
+    text_put_words(setting, &words);
+    return words_have_phrase(buf_str(&words), "host|hostname|addr|address|url|uri|endpoint") ||
+           str_ends(buf_str(&words), " service ") || str_ends(buf_str(&words), " server ");
+}
+
 static bool parse_address(struct address_search *s, struct str word, struct named_address *out)
 {
     struct str after_scheme = text_after(word, "://"), rest = after_scheme.n ? after_scheme : word,
@@ -45,8 +55,7 @@ static bool parse_address(struct address_search *s, struct str word, struct name
     str_split(&authority, ':', &host);
     *out = (struct named_address){s->previous, host, .port = port_of(authority)};
     if (!is_host(host) || (authority.p && !out->port)) return false;
-    bool has_hint = s->previous.n <= SETTING_MAX &&
-                    text_has_phrase(s->previous, "host|hostname|addr|address|url|uri|endpoint");
+    bool has_hint = names_address(s->previous);
     out->is_certain =
         after_scheme.n || has_hint || str_ends(host, ".svc") || text_after(host, ".svc.").n;
     if (!out->port && after_scheme.n)
@@ -65,7 +74,8 @@ bool addresses_next(struct address_search *s, struct named_address *out)
             if (!s->rest.n || *s->rest.p != ',') s->previous = (struct str){0};
             return true;
         }
-        s->previous = word;
+        /* In JSON, a colon stands alone between a key and its value. */
+        if (!str_is(word, ":")) s->previous = word;
     }
     return false;
 }
