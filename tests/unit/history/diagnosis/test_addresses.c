@@ -1,0 +1,55 @@
+/* Tests which words of a program's settings count as network addresses. */
+#include "history/diagnosis/window/addresses.h"
+
+#include "base/buf.h"
+#include "base/mem.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+
+static void expect(const char *text, const char *wanted)
+{
+    buf_auto struct buf found = BUF_INIT;
+    struct address_search search = addresses_in(str_of(text));
+    for (struct named_address a; addresses_next(&search, &a);)
+        buf_printf(&found, "%s%.*s %.*s:%u%s", found.len ? "; " : "", STR_ARGS(a.setting),
+                   STR_ARGS(a.host), a.port, a.is_certain ? "" : "?");
+    if (!str_is(buf_str(&found), wanted)) fail_msg("'%s' has '%s'", text, str_not_null(found.data));
+}
+
+static void addresses_are_found_with_their_settings(void **)
+{
+    expect("DB_HOST=db\nDB_PORT=5432\n", "DB_HOST db:5432");
+    expect("--upstream\nhttps://api/v1\n", "--upstream api:443");
+    expect("PEERS=a.x.svc:1,b.x.svc:2\n", "PEERS a.x.svc:1; PEERS b.x.svc:2");
+    expect("proxy_pass http://api:8080;", "proxy_pass api:8080");
+    expect("{\"cartAddress\": \"dns:///cart:7070\"}", "cartAddress cart:7070");
+    expect("CART_SERVICE=cart\nSERVICE_ACCOUNT=cart\n", "CART_SERVICE cart:0");
+    expect("image: redis:7", "image: redis:7?");
+    expect("MODE=redis\nURL=http://$(HOST):80\nPATH=/bin:/usr/bin\n", "");
+}
+
+static void a_login_is_never_part_of_a_host(void **)
+{
+    static const char alphabet[] = "ab1:@-._%+";
+    unsigned seed = 1;
+    for (int round = 0; round < 5000; round++) {
+        char login[8] = "u";
+        for (int i = 1, n = rand_r(&seed) % 7; i <= n; i++)
+            login[i] = alphabet[(size_t)rand_r(&seed) % strlen(alphabet)];
+        mem_auto char *text = mem_printf("DSN=postgres://%s@db:5432/shop", login);
+        expect(text, "DSN db:5432");
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(addresses_are_found_with_their_settings),
+        cmocka_unit_test(a_login_is_never_part_of_a_host),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
