@@ -258,6 +258,7 @@ class Gate(Planning):
         extras = [workload("a"), workload("b"), manifest("v1", "ConfigMap", "c")]
         self.assertEqual(len(groups(quota, *extras)), 1)
         self.assertEqual(len(groups(*(edit(one, "metadata.namespace", "absent") for one in extras), "-n", "absent")), 1)
+        self.assertEqual(groups(*(edit(one, "metadata.labels.version", "1+a") for one in extras)), [["c", "a", "b"]])
         self.assertEqual(self.run_plan(quota, *extras).stdout.count("HARM"), 1)
 
     def test_a_finding_is_accepted_with_the_line_that_the_output_shows(self):

@@ -147,9 +147,11 @@ static void findings_describe(struct planner *p, struct finding *f, struct conse
     bool is_certain = causes_find(p, c);
     if (!c->cause) return;
     f->cause = report_cause(p, c, is_certain);
-    f->cause_key = plan_text(p->memory, "%p %s",
-                             c->cause->write && !c->field ? (void *)c->cause->write : c->cause,
-                             str_not_null(c->field));
+    const void *part = c->cause->write && !c->field ? (const void *)c->cause->write : c->cause;
+    /* One value of a chart may go into a label of every object. */
+    struct str invalid = c->field ? report_invalid_value(c) : (struct str){0};
+    f->cause_key = plan_text(p->memory, "%p %s %.*s", invalid.n ? NULL : part,
+                             str_not_null(c->field), STR_ARGS(invalid));
 }
 
 void findings_add(struct planner *p, struct consequence *c)

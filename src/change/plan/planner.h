@@ -282,6 +282,8 @@ void findings_excuse(struct planner *p, struct object_key subject);
 bool findings_accept_missing(struct planner *p, struct object_key k);
 /* Returns the members of the report that concern consequences. */
 struct mp findings_finish(struct planner *p);
+/* Returns the text that a refusal calls invalid, or an empty string. */
+struct str report_invalid_value(const struct consequence *c);
 /* Returns the description of the consequence's cause, which has been found. */
 struct mp report_cause(struct planner *p, const struct consequence *c, bool is_certain);
 struct mp report_object(struct planner *p, struct object_key k);

@@ -59,12 +59,21 @@ const char *plan_title(struct planner *p, struct object_key k)
                      k.ns ? "/" : "", STR_ARGS(k.name));
 }
 
+struct str report_invalid_value(const struct consequence *c)
+{
+    struct str rest = c->reason == SYMPTOM_REFUSED ? text_after(c->message, "Invalid value: \"")
+                                                   : (struct str){0},
+               value = {0};
+    return rest.n && str_split(&rest, '"', &value) ? value : (struct str){0};
+}
+
 /* Returns the file that the user edits to change the cause, or NULL. */
 static const char *report_locate(struct planner *p, const struct consequence *c, size_t *line)
 {
     const struct plan_write *w = c->cause->write;
     struct plan_locator *locator = p->request->locator;
-    struct mp value = {0};
+    struct str invalid = report_invalid_value(c);
+    struct mp value = invalid.n ? plan_keep(p, FIELD_TEXT(NULL, invalid)) : (struct mp){0};
     for (const struct changed_field *f = c->cause->fields; f && c->field; f = f->next)
         if (!strcmp(f->path, c->field)) value = f->after;
     const char *file = locator ? locator->find(locator, w, str_of(c->field), value, line) : NULL;

@@ -56,6 +56,8 @@ static void plan_put_cause(struct plan_page page, struct mp cause)
     struct str field = value_str(cause, "field"), file = value_str(cause, "file"),
                template = value_str(cause, "template");
     int line = (int)value_int(cause, "line", 0);
+    struct str in_chart = text_after(template, "/");
+    if (in_chart.n && text_names(file, in_chart)) template.n = 0;
     buf_puts(page.out, mp_bool(mp_get(cause, "certain"), false) ? "Cause: " : "Likely cause: ");
     if (file.n)
         plan_put_quoted(page, "%.*s%s%.0d%s%.*s%s", STR_ARGS(file), line ? ":" : "", line,
@@ -64,7 +66,8 @@ static void plan_put_cause(struct plan_page page, struct mp cause)
     if (field.n) plan_put_quoted(page, "%.*s", STR_ARGS(field));
     if (field.n) buf_puts(page.out, " of ");
     plan_put_object(page, mp_get(cause, "object"));
-    if (!field.n) buf_printf(page.out, " is %.*s", STR_ARGS(value_str(cause, "action")));
+    if (!field.n && mp_get(cause, "action").type)
+        buf_printf(page.out, " is %.*s", STR_ARGS(value_str(cause, "action")));
 }
 
 static void plan_put_time(struct plan_page page, struct mp c)
