@@ -2,9 +2,9 @@
 
 #include "proto/object/condition.h"
 #include "proto/object/doc_split.h"
+#include "proto/object/object_fields.h"
 #include "proto/object/owners.h"
 #include "proto/object/pod.h"
-#include "proto/record/record.h"
 
 bool pod_has_outline(const struct object *pod, struct str owners)
 {
