@@ -2,6 +2,8 @@
 
 #include <uv.h>
 
+enum { LARGE_PODS_MIN = 1000 };
+
 char *plan_text(struct arena *memory, const char *format, ...)
 {
     buf_auto struct buf text = BUF_INIT;
@@ -84,11 +86,10 @@ static void plan_fork_unchanged(void *planner)
 
 static int plan_compare(struct planner *p)
 {
-    enum { THREAD_PODS_MIN = 1000 };
     uv_thread_t thread;
     /* The first walk over a kind sorts it, after which two threads can read it. */
     world_each_kind(kind, p->snapshot) world_first(p->snapshot, kind, NULL);
-    bool has_thread = world_count(p->snapshot, kind_pod) >= THREAD_PODS_MIN &&
+    bool has_thread = world_count(p->snapshot, kind_pod) >= LARGE_PODS_MIN &&
                       !uv_thread_create(&thread, plan_fork_unchanged, p);
     p->changed = snapshot_fork(p, true);
     if (has_thread)
@@ -134,6 +135,7 @@ int plan_run(struct plan_source *source, const struct plan_request *request, str
     else if (!(rc = steps_read(&p)) && !(rc = scope_read(&p)))
         rc = plan_compare(&p);
     if (!rc) report_write(&p, report);
+    if (request->exits && world_count(p.snapshot, kind_pod) >= LARGE_PODS_MIN) return rc;
     simulation_free(p.changed);
     simulation_free(p.unchanged);
     world_free(p.snapshot);

@@ -59,6 +59,8 @@ struct plan_request {
     /* These fields are the options of `kubectl apply`. The allowlist is NULL-terminated. */
     const char *selector, *field_manager, *const *prune_allowlist;
     bool prunes, is_server_side, forces;
+    /* The process ends after this plan, so the memory of a large one need not be freed. */
+    bool exits;
     uint64_t end_ms;          /* The plan fails with E_TIMEOUT at this clock_now_ms time. */
     uint64_t events_max;      /* The limit for each fork, or 0 for the default. */
     const _Atomic bool *left; /* The cancellation flag, or NULL. */

@@ -134,7 +134,7 @@ static int plan_and_print(struct invocation *c, const struct plan_inputs *in, co
 
 int cmd_plan(struct invocation *c, struct error *err)
 {
-    struct plan_inputs in = {.finds_accepted = true};
+    struct plan_inputs in = {.request.exits = true, .finds_accepted = true};
     struct chart_options chart = {0};
     struct option_list allowlist = {0};
     struct option_duration timeout = {.ms = PLAN_TIMEOUT_MS};
