@@ -17,8 +17,8 @@ struct reading {
     void *ctx;
     struct error *err;
     bool is_recursive;
-    bool
-        is_hidden; /* The name of the file, or of a directory on the way to it, starts with a dot. */
+    /* The name of the file, or of a directory on the way to it, starts with a dot. */
+    bool is_hidden;
 };
 
 static const char *last_name(const char *path)

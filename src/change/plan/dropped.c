@@ -6,8 +6,8 @@
 struct dropped_search {
     struct planner *planner;
     struct plan_step *step;
-    bool
-        is_merged; /* A strategic merge patch was sent, the only kind of write that loses elements. */
+    /* A strategic merge patch was sent, the only kind of write that loses elements. */
+    bool is_merged;
     struct buf path;
 };
 

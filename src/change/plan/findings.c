@@ -21,8 +21,8 @@ struct finding {
     /* Consequences are grouped if they have the same cause, or share an identifier because they lack the same thing. */
     const char *cause_key;
     struct mp details, cause;
-    struct finding
-        *origin; /* The failure of pods or endpoints from which this one follows, or NULL. */
+    /* The failure of pods or endpoints from which this one follows, or NULL. */
+    struct finding *origin;
     /* findings_finish sets the remaining fields. */
     enum severity severity;
     const struct acceptance *acceptance;

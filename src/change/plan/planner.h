@@ -71,8 +71,8 @@ struct plan_step {
     bool has_new_type;              /* Another step defines the kind. */
     struct object_key key;
     struct mp manifest;
-    struct mp
-        previous; /* The manifest in the deployed revision of the release, if that is known. */
+    /* The manifest in the deployed revision of the release, if that is known. */
+    struct mp previous;
     const char *outcome; /* A word such as "created" or "refused", or NULL if nothing changes. */
     bool has_effect;
     bool has_run; /* The step's program is among those of supplies.c. */
@@ -246,8 +246,8 @@ struct consequence {
     struct str message;
     bool is_warning;
     bool is_of_pods; /* The subject lacks working pods. Later phases do not report that again. */
-    bool
-        awaits_program; /* It is a warning, as is all that follows from it, because a program may resolve it. */
+    /* It is a warning, as is all that follows from it, because a program may resolve it. */
+    bool awaits_program;
     bool is_latent; /* It shows only when the subject's pods are replaced. */
     /* The object or the other thing that several consequences may lack, if their messages do not name it. */
     struct object_key lacks;

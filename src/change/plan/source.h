@@ -21,8 +21,8 @@ struct plan_source {
     /* Passes the objects to snapshot_add or snapshot_add_served. */
     int (*read)(struct plan_source *s, struct plan_read *reads, size_t count, struct planner *to,
                 struct error *err);
-    struct api_type
-        *types; /* All served versions, with the preferred one of each resource first. */
+    /* All served versions, with the preferred one of each resource first. */
+    struct api_type *types;
     size_t type_count;
     const char *version; /* The Kubernetes version of a live cluster, or NULL. */
     bool is_newer;     /* The cluster may have fields and values that this program does not know. */

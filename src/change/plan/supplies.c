@@ -15,8 +15,8 @@ struct program {
 };
 
 struct supply {
-    const struct plan_step
-        *by; /* It is NULL if the team has accepted that the object is missing. */
+    /* It is NULL if the team has accepted that the object is missing. */
+    const struct plan_step *by;
 };
 
 static void supplies_free_roles(void *roles)

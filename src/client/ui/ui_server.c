@@ -32,8 +32,8 @@ struct ui_server {
     struct access_options access;
     char secret[UI_SECRET_TEXT];
     char *link;
-    struct buf
-        command_options; /* What a command needs to reach the same clusters, quoted for a shell. */
+    /* What a command needs to reach the same clusters, quoted for a shell. */
+    struct buf command_options;
 };
 
 /* The state of one request that is being forwarded to the master. */

@@ -15,12 +15,12 @@ struct gathering {
     struct arena *memory;
     struct buf writes;
     enum plan_verb verb;
-    bool
-        is_rendered; /* The manifests come from a program, so their own lines mean nothing to the user. */
+    /* The manifests come from a program, so their own lines mean nothing to the user. */
+    bool is_rendered;
     struct yaml_place place; /* The items of a List share this copy of its text. */
     struct str template;     /* The source of the last manifest, according to Helm. */
-    struct option_list
-        directories; /* The directories of the inputs, in which findings may have been accepted. */
+    /* The directories of the inputs, in which findings may have been accepted. */
+    struct option_list directories;
     struct plan_locator locator;
     struct origin *origins;
 };
