@@ -6,6 +6,7 @@ import functools
 import subprocess
 from collections.abc import Sequence
 from typing import Any, Protocol
+from urllib.parse import quote
 
 from case import Json
 from manifests import make
@@ -55,19 +56,24 @@ class Creates:
 
 @dataclasses.dataclass
 class Issues:
-    """Creates a Secret. Its entries whose names end in `key` get a private key, and the others a certificate."""
+    """Creates a Secret, or fills one that the chart has left empty.
+
+    Its entries whose names end in `key` get a private key, and the others a certificate."""
     name: str
     keys: str = "ca.crt tls.crt tls.key"
 
     def do(self, account: Account) -> None:
         key, certificate = (base64.b64encode(each).decode() for each in key_pair(account.namespace))
         data = {name: key if name.endswith("key") else certificate for name in self.keys.split()}
-        Creates(make("Secret", self.name, data=data)).do(account)
+        if not (found := account.read("Secret", self.name)):
+            Creates(make("Secret", self.name, data=data)).do(account)
+        elif not found.get("data"):
+            account.write("PUT", path_of("Secret", account.namespace, self.name), found | {"data": data})
 
 
 @dataclasses.dataclass
 class Injects:
-    """Writes the `caBundle` of an APIService or of each webhook of a configuration, and any further fields."""
+    """Writes the `caBundle` and any further fields of an APIService, a conversion or a configuration's webhooks."""
     kind: str
     name: str
     fields: Json = dataclasses.field(default_factory=dict)
@@ -77,11 +83,27 @@ class Injects:
         path = path_of(self.kind, name=self.name)
         before = account.bed.call("GET", path)
         item, bundle = copy.deepcopy(before), base64.b64encode(key_pair(account.namespace)[1]).decode()
-        for part in item.get("webhooks") or [item["spec"]]:
+        for part in item.get("webhooks") or [item["spec"].get("conversion", {}).get("webhook", item["spec"])]:
             part.get("clientConfig", part)["caBundle"] = bundle
             part.update(self.fields)
         if item != before:
             account.write(self.method, path, item)
+
+
+@dataclasses.dataclass
+class Labels:
+    """Adds labels to the objects of a kind that a selector finds."""
+    kind: str
+    selector: str
+    labels: dict[str, str]
+    method: str = "PUT"
+
+    def do(self, account: Account) -> None:
+        for item in account.bed.items(self.kind, account.namespace, query=f"?labelSelector={quote(self.selector)}"):
+            metadata = item["metadata"]
+            if not self.labels.items() <= metadata["labels"].items():
+                metadata["labels"] |= self.labels
+                account.write(self.method, path_of(self.kind, account.namespace, metadata["name"]), item)
 
 
 @dataclasses.dataclass

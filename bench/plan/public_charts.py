@@ -4,10 +4,15 @@ from collections.abc import Sequence
 
 from case import Json
 from manifests import app, secret
-from programs import Creates, Injects, Issues, Program, Tries
+from programs import Creates, Injects, Issues, Labels, Program, Tries
 
 MUTATING, VALIDATING = "MutatingWebhookConfiguration", "ValidatingWebhookConfiguration"
-ON = {"enabled": True}
+ON, OFF = {"enabled": True}, {"enabled": False}
+KEYS = "ca.crt ca.key tls.crt tls.key"
+RESTRICTED = {f"pod-security.kubernetes.io/{mode}{suffix}": value
+              for mode, version in (("audit", "latest"), ("warn", "latest"), ("enforce", "v1.24"))
+              for suffix, value in (("", "restricted"), ("-version", version))}
+AWS: Json = {"name": "default", "provider": "aws", "config": {"region": "eu-west-1"}}
 
 
 @dataclasses.dataclass
@@ -17,7 +22,7 @@ class Chart:
     new: str
     repository: str  # This is OWNER/NAME on GitHub.
     path: str = "charts/{name}"
-    tag: str = "{name}-{version}"
+    tag: str | dict[str, str] = "{name}-{version}"  # A dictionary has the tag of each version.
     values: Json = dataclasses.field(default_factory=dict)
     programs: Sequence[Program] = ()
     namespace: str = ""  # The default is the chart's name.
@@ -30,8 +35,9 @@ class Chart:
         return f"{self.name}-{self.old if change == 'install' else self.new}"
 
     def source(self, change: str) -> str:
-        place = f"{self.path} of {self.repository} at {self.tag}"
-        return place.format(name=self.name, version=self.old if change == "install" else self.new)
+        version = self.old if change == "install" else self.new
+        tag = self.tag if isinstance(self.tag, str) else self.tag[version]
+        return f"{self.path} of {self.repository} at {tag}".format(name=self.name, version=version)
 
 
 def certificate_jobs(name: str, *kinds: str) -> list[Program]:
@@ -70,7 +76,7 @@ FIRST = [
     Chart("keda", "2.17.2", "2.20.1", "kedacore/charts", "keda", "v{version}",
           # The source is pkg/certificates in kedacore/keda.
           programs=[Program("keda-operator", "keda", [
-              Issues("kedaorg-certs", "ca.crt ca.key tls.crt tls.key"), Injects(VALIDATING, "keda-admission"),
+              Issues("kedaorg-certs", KEYS), Injects(VALIDATING, "keda-admission"),
               Injects("APIService", "v1beta1.external.metrics.k8s.io")])]),
     Chart("cert-manager", "1.19.0", "1.21.0", "cert-manager/cert-manager", "deploy/charts/{name}", "v{version}",
           values={"crds": ON},
@@ -114,5 +120,72 @@ FIRST = [
               Injects(VALIDATING, "cnpg-validating-webhook-configuration", method="PATCH")])]),
     Chart("metrics-server", "3.13.0", "3.14.0", "kubernetes-sigs/metrics-server", tag="{name}-helm-chart-{version}"),
 ]
-SECOND: list[Chart] = []  # These are chosen only after the planner has been corrected for the first set.
+# These were chosen only after the planner had been corrected for the first set.
+SECOND = [
+    Chart("kyverno", "3.6.1", "3.9.2", "kyverno/kyverno", tag="{name}-chart-{version}"),
+    Chart("gatekeeper", "3.21.0", "3.24.0", "open-policy-agent/gatekeeper", tag="v{version}",
+          namespace="gatekeeper-system",
+          # The source is open-policy-agent/cert-controller. The Job runs `kubectl label`.
+          programs=[Program("manager", "gatekeeper", [
+                        Issues("gatekeeper-webhook-server-cert", KEYS),
+                        Injects(MUTATING, "gatekeeper-mutating-webhook-configuration"),
+                        Injects(VALIDATING, "gatekeeper-validating-webhook-configuration")]),
+                    Program("kubectl-label", "kubectl-label", [Labels(
+                        "Namespace", "kubernetes.io/metadata.name=gatekeeper-system",
+                        RESTRICTED | {"admission.gatekeeper.sh/ignore": "no-self-managing"}, "PATCH")])]),
+    Chart("external-secrets", "1.2.0", "3.0.0", "external-secrets/external-secrets", "deploy/charts/{name}",
+          "helm-chart-{version}",
+          # The source is crds and webhookconfig in pkg/controllers.
+          programs=[Program("cert-controller", "external-secrets", [
+              Issues("external-secrets-webhook", KEYS),
+              *(Injects(VALIDATING, name) for name in ("secretstore-validate", "externalsecret-validate"))])]),
+    Chart("sealed-secrets", "2.17.9", "2.20.0", "bitnami-labs/sealed-secrets", "helm/{name}", "helm-v{version}"),
+    Chart("opentelemetry-operator", "0.102.0", "0.132.0", "open-telemetry/opentelemetry-helm-charts",
+          values={"manager": {"collectorImage": {"repository": "otel/opentelemetry-collector-k8s"}},
+                  "admissionWebhooks": {"certManager": OFF, "autoGenerateCert": ON}}),
+    Chart("strimzi-kafka-operator", "0.50.0", "1.4.0", "strimzi/strimzi-kafka-operator", "helm-charts/helm3/{name}",
+          "{version}"),
+    Chart("aws-load-balancer-controller", "1.17.0", "3.8.0", "aws/eks-charts", "stable/{name}",
+          {"1.17.0": "v0.0.221", "3.8.0": "v0.0.258"},
+          values={"clusterName": "shop", "region": "eu-west-1", "vpcId": "vpc-0123456789abcdef0"}),
+    Chart("metallb", "0.15.3", "0.16.2", "metallb/metallb", tag="v{version}", namespace="metallb-system",
+          # The source is internal/k8s, and cmd in metallb/frr-k8s.
+          programs=[Program("controller", "MetalLB", [
+                        Creates(secret("metallb-memberlist", "secretkey")), Issues("metallb-webhook-cert", KEYS),
+                        Injects(VALIDATING, "metallb-webhook-configuration"),
+                        Injects("CustomResourceDefinition", "bgppeers.metallb.io")]),
+                    Program("frr-k8s-statuscleaner", "frr-k8s", [
+                        Issues("frr-k8s-webhook-server-cert", KEYS),
+                        Injects(VALIDATING, "frr-k8s-validating-webhook-configuration")])]),
+    Chart("external-dns", "1.19.0", "1.24.0", "kubernetes-sigs/external-dns", tag="{name}-helm-chart-{version}",
+          values={"provider": {"name": "aws"}, "policy": "upsert-only", "txtOwnerId": "shop",
+                  "domainFilters": ["example.com"]}),
+    Chart("kong", "2.52.0", "3.4.2", "Kong/charts"),
+    Chart("oauth2-proxy", "9.0.0", "10.7.4", "oauth2-proxy/manifests", "helm/{name}",
+          values={"config": {"clientID": "shop", "clientSecret": "example", "cookieSecret": "0123456789abcdef"},
+                  "ingress": ON | {"className": "nginx", "hosts": ["login.example.com"]}}),
+    Chart("longhorn", "1.11.0", "1.12.1", "longhorn/charts", namespace="longhorn-system",
+          # The source is app/daemon.go in longhorn/longhorn-manager. Two Services select these labels.
+          programs=[Program("longhorn-manager", "longhorn-manager", [Labels("Pod", "app=longhorn-manager", {
+              f"longhorn.io/{role}": f"longhorn-{role}" for role in ("admission-webhook", "recovery-backend")})])]),
+    Chart("csi-driver-nfs", "4.12.1", "4.13.6", "kubernetes-csi/csi-driver-nfs", "charts/v{version}/{name}",
+          "v{version}"),
+    Chart("velero", "11.3.1", "12.2.6", "vmware-tanzu/helm-charts",
+          values={"configuration": {"backupStorageLocation": [AWS | {"bucket": "backups"}],
+                                    "volumeSnapshotLocation": [AWS]},
+                  "credentials": {"secretContents": {"cloud": "[default]"}}, "deployNodeAgent": True,
+                  "initContainers": [{"name": "aws", "image": "velero/velero-plugin-for-aws:v1.13.1",
+                                      "volumeMounts": [{"name": "plugins", "mountPath": "/target"}]}]}),
+    Chart("opensearch", "3.4.0", "3.11.0", "opensearch-project/helm-charts",
+          values={"extraEnvs": [{"name": "OPENSEARCH_INITIAL_ADMIN_PASSWORD", "value": "An-example-1"}]}),
+    Chart("victoria-metrics-cluster", "0.31.0", "0.58.0", "VictoriaMetrics/helm-charts"),
+    Chart("airflow", "1.18.0", "1.22.0", "apache/airflow", "chart", "helm-chart/{version}"),
+    Chart("superset", "0.15.0", "0.22.6", "apache/superset", "helm/{name}", "{name}-helm-chart-{version}",
+          values={"extraSecretEnv": {"SUPERSET_SECRET_KEY": "example"}}),
+    Chart("nextcloud", "8.7.0", "9.4.7", "nextcloud/helm",
+          values={"nextcloud": {"host": "cloud.example.com"}, "ingress": ON, "persistence": ON, "cronjob": ON,
+                  "internalDatabase": OFF, "externalDatabase": ON, "redis": ON,
+                  "mariadb": ON | {"primary": {"persistence": ON}}}),
+    Chart("jupyterhub", "4.3.2", "4.5.0", "jupyterhub/zero-to-jupyterhub-k8s", "{name}", "{version}"),
+]
 SETS = {"first": FIRST, "second": SECOND}
