@@ -126,6 +126,16 @@ class UndoEffects(ClusterTest):
         self.assertEqual([job["metadata"]["name"] for job in self.cluster.get(self.path("Job"))["items"]],
                          ["good", "kept", "safe"])
 
+    def test_a_return_to_an_earlier_volume_is_no_conflict(self) -> None:
+        mounts = {"volumeMounts": [{"name": "data", "mountPath": "/data"}]}
+        self.create("PersistentVolumeClaim", "data", spec=CLAIM)
+        self.start("web", template("web", mounts, volumes=[{"name": "data", "emptyDir": {}}]))
+        volumes = [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]
+        change = self.change("Deployment", "web", spec={"template": {"spec": {"volumes": volumes}}})
+        eventually(lambda: self.get("PersistentVolumeClaim", "data")["status"]["phase"], equals="Bound")
+        self.assertIn("starts without the DATA", json.dumps(self.undo(change)))
+        self.assertIn("emptyDir", self.get("Deployment", "web")["spec"]["template"]["spec"]["volumes"][0])
+
     def test_a_scheduled_job_has_one_status(self) -> None:
         self.create("CronJob", "tick", spec={"schedule": "@every 1s", "concurrencyPolicy": "Forbid", "jobTemplate": {
             "spec": {"template": template("tick", restartPolicy="Never")}}})
