@@ -72,10 +72,19 @@ static struct guess guess_select(struct estimator *e, const struct cel_node *n)
     return g;
 }
 
+/* Kubernetes assumes that the items of a computed value are as large as the first variable, `self`. That is usually an
+ * object, whose size is 0. CRDs rely on this behavior to stay within the cost limit. */
+static const struct cel_type *place_of_computed_items(const struct estimator *e)
+{
+    return e->env->variable_count ? e->env->variables[0].type : NULL;
+}
+
 static struct guess guess_index(struct estimator *e, const struct cel_node *n)
 {
     struct guess of = guess_node(e, n->args[0]), index = guess_node(e, n->args[1]);
     struct guess g = guess_place(of.place && !n->optional ? of.place->item : NULL, n->type);
+    if (!of.place && !n->optional && !e->env->selects_devices && g.size.max == UINT64_MAX)
+        g = guess_place(place_of_computed_items(e), n->type);
     if (of.has_entries) g.size = of.item;
     g.cost = cel_sum(cel_sum(of.cost, index.cost), 1);
     return g;
@@ -140,13 +149,11 @@ static struct guess guess_condition(struct estimator *e, const struct cel_node *
     return g;
 }
 
-/* Estimates the sizes of a macro's variables, which are keys and values, or indexes and items. If the macro iterates
- * over a computed value, Kubernetes assumes that its items are as large as the first variable, `self`. That is usually
- * an object, whose size is 0. CRDs rely on this behavior to stay within the cost limit. */
+/* Estimates the sizes of a macro's variables, which are keys and values, or indexes and items. */
 static void set_locals(struct estimator *e, const struct cel_node *n, struct guess of)
 {
     const struct cel_type *type = n->args[0]->type;
-    const struct cel_type *root = e->env->variable_count ? e->env->variables[0].type : NULL;
+    const struct cel_type *root = place_of_computed_items(e);
     bool keys = type->kind == CEL_MAP || n->macro->variables == 2;
     struct guess key =
         guess_place(of.place ? of.place->key : root, type->key ? type->key : cel_type_of(CEL_INT));
