@@ -248,6 +248,18 @@ class Gate(Planning):
                     self.assertTrue(found[key].startswith(cause) if cause.endswith(" ") else found[key].endswith(cause),
                                     found)
 
+    def test_a_program_may_label_its_new_pods_again(self):
+        self.cluster.kubectl("label", "-n", "shop", "pod/db-0", "role=primary")
+        selectors = {"primary": {"app": "db", "role": "primary"}, "zero": {"apps.kubernetes.io/pod-index": "0"}}
+        for name, selector in selectors.items():
+            self.cluster.create(edit(service(name), "spec.selector", selector), "shop")
+            self.addCleanup(self.cluster.kubectl, "delete", "-n", "shop", "service", name)
+        webhooks = edit(WEBHOOKS, "webhooks.0.clientConfig.service.name", "primary")
+        report = self.plan(edit(DB, *NEW_IMAGE), webhooks)
+        self.assertEqual((report["harm"], report["warnings"], len(report["findings"])), (0, 2, 1))
+        self.assertEqual(set(self.harm(edit(DB, "spec.replicas", 0))),
+                         {"now endpoints Service/primary", "now endpoints Service/zero"})
+
     def test_consequences_with_one_cause_share_a_finding(self):
         def groups(*change):
             report = self.plan(*change)

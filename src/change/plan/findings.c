@@ -184,6 +184,7 @@ void findings_add(struct planner *p, struct consequence *c)
         reason_rows[c->reason].gravity,
         .text = text};
     findings_describe(p, f, c);
+    f->is_warning |= f->origin && f->origin->awaits_program;
     plan_map_put(p, &p->findings, key, f);
     if (!f->is_warning) plan_map_put(p, &p->harmed, f->subject, f);
     if (c->is_of_pods || c->reason == SYMPTOM_ENDPOINTS)

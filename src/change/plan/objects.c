@@ -64,6 +64,7 @@ static void objects_report(struct planner *p, struct symptoms *all)
                                 timeline_key(s->named),
                                 s->message,
                                 .is_warning = s->minor,
+                                .awaits_program = s->doubtful,
                                 .variant = s->type.p,
                                 .fields = s->fields};
         if (s->named && !s->named->present) {
@@ -73,7 +74,7 @@ static void objects_report(struct planner *p, struct symptoms *all)
             if (supplier)
                 plan_note(p, "operators", "%s, which may create %.*s", plan_title(p, supplier->key),
                           STR_ARGS(c.named.name));
-            c.awaits_program = supplier;
+            c.awaits_program |= supplier != NULL;
         }
         if (c.reason == SYMPTOM_REFERENCE && s->named &&
             !timeline_at(all->window, s->named, PAIR_AFTER))
