@@ -49,7 +49,8 @@ static bool endpoints_need_program(struct planner *p, const struct object *servi
     world_each(a, w, kind_pod, old->id->ns)
         if (!pod && pod_is_ready(a->object) && workloads_topmost(w, a->object) == now)
             pod = a->object;
-    mp_path_each(it, object_root(pod ? service : NULL), "spec.selector") {
+    if (!pod) return false;
+    mp_path_each(it, object_root(service), "spec.selector") {
         struct mp given = mp_get_str(object_labels(pod), it.key);
         if (given.type
                 ? !mp_same(given, it.value)
