@@ -11,6 +11,7 @@ OUTPUT_LINES = 150
 CAUSE = re.compile(r"^(?:[\w.]*(?:Error|Exception|Expired)\b|\[ +(?:ERROR|LINE) +\]"
                    r"|SUMMARY: |\S+ (?:runtime )?error: |logship [a-z -]+: ).*", re.MULTILINE)
 TEST_FRAME = re.compile(r'^  File "[^"]*/(test_\w+\.py)", line (\d+), in test_\w+$', re.MULTILINE)
+PASSED_CASE = re.compile(r"^\[ +RUN +\].*\n(?:(?!\[ +(?:RUN|FAILED) +\]).*\n)*?\[ +OK +\].*\n?", re.MULTILINE)
 CAUSE_LINES, CAUSE_WIDTH = 4, 500
 RECORDED_FROM_SECONDS = 3.0
 LOW_DISK = 0.17  # Nodes need 15%, and a job frees its files before the space is measured.
@@ -33,10 +34,16 @@ def line(result: Result) -> str:
     return f"{verdict:<4} {result.job.name:<48} {result.seconds:6.1f} s"
 
 
+def without_passed_cases(output: str) -> str:
+    """Cases that pass may print expected errors, which would push out those of the case that failed. If only the exit
+    status reports a failure, its cause can be anywhere."""
+    return PASSED_CASE.sub("", output) if "[  FAILED  ]" in output else output
+
+
 def failure(result: Result, log: str) -> str:
     """The end of the output, without the lines that only show progress."""
     progress = "[   RUN    ]", "[ RUN      ]", "[    OK    ]", "[       OK ]"
-    lines = result.output.splitlines()
+    lines = without_passed_cases(result.output).splitlines()
     lines = [text for text, following in zip(lines, [*lines[1:], ""])
              if not (text.startswith(progress) and (following.startswith(progress) or "OK" in text[:12]))]
     shown = [f"    {text}" for text in lines[-OUTPUT_LINES:]]
@@ -47,8 +54,9 @@ def verdicts(result: Result) -> list[str]:
     """The failed cases with their lines and error messages, repeated because CI may show only the last lines."""
     if not result.counts.failed:
         return []
-    places = [f"at {file}:{number}" for file, number in TEST_FRAME.findall(result.output)]
-    causes = [*places[-CAUSE_LINES:], *CAUSE.findall(result.output)[-CAUSE_LINES:]]
+    output = without_passed_cases(result.output)
+    places = [f"at {file}:{number}" for file, number in TEST_FRAME.findall(output)]
+    causes = [*places[-CAUSE_LINES:], *CAUSE.findall(output)[-CAUSE_LINES:]]
     return [*(f"FAILED {result.job.name}: {case}" for case in result.counts.failed),
             *(f"    {cause[:CAUSE_WIDTH]}" for cause in causes)]
 

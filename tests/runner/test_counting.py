@@ -63,6 +63,15 @@ class Output(unittest.TestCase):
                          ["FAILED a: bad", "    at test_join.py:7", "    AssertionError: 1 != 2",
                           "    logship backup fetch: no manifest"])
 
+    def test_expected_errors_of_later_cases_do_not_hide_the_cause(self):
+        passed = "[   RUN    ] good\nlogship upgrade: expected\n[    OK    ] good: 0.1 s\n" * 200
+        failed = "[   RUN    ] bad\nlogship upgrade: the cause\n[  FAILED  ] bad\n"
+        result = Result(Job("a", ()), Counts(failed=["bad"]), seconds=1, output=passed + failed + passed)
+        self.assertEqual(report.verdicts(result), ["FAILED a: bad", "    logship upgrade: the cause"])
+        self.assertIn("the cause", report.failure(result, "log"))
+        crashed = Result(Job("a", ()), Counts(1, ["exit status 1"]), seconds=1, output=passed)
+        self.assertIn("    logship upgrade: expected", report.verdicts(crashed))
+
 
 class PythonTests(unittest.TestCase):
     def counts_of(self, source):
