@@ -481,8 +481,9 @@ class BackToAnEarlierRelease(test_machines.HostsTest):
         self.assertEqual(self.roll_out(self.package, restart_by_hand), 0)
 
         # The next agent serves its port, but cannot reach the master, so the Node keeps the version of this one.
+        # Only the agent runs as root. The master probes its own port, and would rightly report that it is closed.
         host.run("nft", "add table inet test; add chain inet test out { type filter hook output priority 0; }; "
-                 "add rule inet test out tcp dport 7100 tcp flags == syn reject with tcp reset")
+                 "add rule inet test out meta skuid root tcp dport 7100 tcp flags == syn reject with tcp reset")
 
         def connect_later(line: str) -> None:
             if line.startswith("[1/2] Restarting node"):
