@@ -2,13 +2,15 @@
 import glob
 
 FAKETIME = next(iter(glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")), None)
+# To fake the times of files, libfaketime takes a semaphore that a process shares with its children. If a test killed
+# or paused a master during stat(), the other masters would wait for that semaphore forever.
+PRELOAD = {"LD_PRELOAD": FAKETIME, "NO_FAKE_STAT": "1"}
 
 
 def wall_clock_ahead(offset):
     """The variables that move only a process's wall clock, by an offset such as "+3600" (seconds) or "+250d"."""
     # Without the last variable, libfaketime ends each timed wait for a condition at once, and threads spin.
-    return {"LD_PRELOAD": FAKETIME, "FAKETIME": offset, "FAKETIME_DONT_FAKE_MONOTONIC": "1",
-            "FAKETIME_FORCE_MONOTONIC_FIX": "0"}
+    return {**PRELOAD, "FAKETIME": offset, "FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_FORCE_MONOTONIC_FIX": "0"}
 
 
 class FakeClock:
@@ -16,7 +18,7 @@ class FakeClock:
 
     def __init__(self, folder):
         self.file, self.ahead = folder / "fake-clock", 0
-        self.variables = {"LD_PRELOAD": FAKETIME, "FAKETIME_TIMESTAMP_FILE": str(self.file), "FAKETIME_NO_CACHE": "1",
+        self.variables = {**PRELOAD, "FAKETIME_TIMESTAMP_FILE": str(self.file), "FAKETIME_NO_CACHE": "1",
                           "FAKETIME_DONT_FAKE_MONOTONIC": "0"}
         self.prefix = ["env", *(f"{name}={value}" for name, value in self.variables.items())]
         self.advance(0)
@@ -35,7 +37,7 @@ class JumpingClock:
     def __init__(self, folder):
         self.file = folder / "jumping-clock"
         self.variables = {**wall_clock_ahead(""), "FAKETIME_TIMESTAMP_FILE": str(self.file),
-                          "FAKETIME_CACHE_DURATION": "1", "NO_FAKE_STAT": "1"}
+                          "FAKETIME_CACHE_DURATION": "1"}
         del self.variables["FAKETIME"]
         self.prefix = ["env", *(f"{name}={value}" for name, value in self.variables.items())]
         self.set("+0")
