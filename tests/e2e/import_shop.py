@@ -173,7 +173,13 @@ def check_copy(test, old, new):
 
     for o in *PLAIN, web(""), DATABASE, JOB, WEBHOOK, make("v1", "Secret", "orders"):
         before, after = both(o)
-        test.assertEqual(managers(before), managers(after), path_of(o))
+        expected, found = managers(before), managers(after)
+        if o["kind"] == "Ingress" and "annotations" in o["metadata"]:
+            # Logship notes that it enforces the annotations, which a Kubernetes source has not done.
+            notes = [entry for entry in found if entry["manager"] == "ingress-access-enforced"]
+            test.assertEqual(1, len(notes))
+            expected, found = ([entry for entry in side if entry not in notes] for side in (expected, found))
+        test.assertEqual(expected, found, path_of(o))
         for field in ("data", "rules", "subsets", "webhooks") + (("spec",) if o is not JOB else ()):
             test.assertEqual(before.get(field), after.get(field), path_of(o))
     test.assertEqual("baseline", new.get(path_of(PLAIN[0]))["metadata"]["labels"]["pod-security.kubernetes.io/enforce"])
