@@ -130,7 +130,10 @@ class Table(unittest.TestCase):
         for old, new in OLD_SPELLINGS.items():
             with self.subTest(old):
                 *parent, name = old.split()
-                self.assertNotRegex(logship(*parent, "--help", check=True).stdout, rf"(?m)^  {name} ")
+                overview = logship(*parent, "--help", check=True).stdout
+                self.assertNotRegex(overview, rf"(?m)^  {name} ")
+                if parent:
+                    self.assertLessEqual({*commands()[new]}, {*re.findall(r"--([\w-]+)", overview)})
                 self.assertNotIn(name, logship("complete", "--", *parent, "").stdout.split())
                 self.assertIn(f"'logship {old}'", logship(*new.split(), "--help", check=True).stdout)
                 self.assertIn(f"logship {new}", logship(*parent, name, "--help", check=True).stdout)
