@@ -3,6 +3,7 @@ at any moment would have left. It is a single FUSE file, because the device mapp
 available. The manual page fuse(4) describes the messages."""
 import ctypes
 import errno
+import itertools
 import os
 import pathlib
 import random
@@ -12,6 +13,8 @@ import subprocess
 import threading
 
 SECTOR = 512
+# The superblock of ext4 has two sectors and one checksum. Linux does not mount it torn, so it is only written whole.
+INSIDE_SUPERBLOCK = 1024 + SECTOR
 REQUEST = struct.Struct("<IIQ24x")  # The length, the operation and the request's ID.
 REPLY = struct.Struct("<IiQ")
 TRANSFER = struct.Struct("<8xQI20x")  # The offset and size of a read or write.
@@ -77,7 +80,10 @@ def apply_writes(image: bytearray, writes: list[Write]) -> None:
 
 def torn(writes: list[Write], chance: random.Random) -> list[Write]:
     """Returns some sectors of the writes: those before a random one, or a random selection."""
-    sectors = [(offset + at, data[at:at + SECTOR]) for offset, data in writes for at in range(0, len(data), SECTOR)]
+    sectors = []
+    for offset, data in writes:
+        starts = [at for at in range(0, len(data), SECTOR) if offset + at != INSIDE_SUPERBLOCK]
+        sectors += [(offset + at, data[at:end]) for at, end in itertools.pairwise([*starts, len(data)])]
     if chance.random() < 0.3:
         return sectors[:chance.randrange(1, len(sectors) + 1)]
     share = chance.choice([0.2, 0.5, 0.9])

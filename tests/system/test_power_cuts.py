@@ -20,7 +20,7 @@ WRITES = 2400
 
 
 def run(*words):
-    subprocess.run([*map(str, words)], check=True, capture_output=True)
+    subprocess.run([*map(str, words)], check=True, stdout=subprocess.DEVNULL)
 
 
 class PowerCuts(unittest.TestCase):
