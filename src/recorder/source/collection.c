@@ -69,9 +69,11 @@ bool collection_is_failing(const struct collection *c)
     return c->state != COLLECTION_GONE && c->failures >= SOURCE_FAILURES_QUIET;
 }
 
+/* Among a thousand watches, some are always being resumed, so a start cannot wait until all of them run at once. */
 bool collection_is_settled(const struct collection *c)
 {
-    return c->is_current || c->state == COLLECTION_GONE || collection_is_failing(c);
+    return c->is_current || c->is_resuming || c->state == COLLECTION_GONE ||
+           collection_is_failing(c);
 }
 
 void collection_stop(struct collection *c)
@@ -79,7 +81,7 @@ void collection_stop(struct collection *c)
     transport_end(&c->call);
     listing_discard(c->listing);
     c->listing = NULL;
-    c->is_current = false;
+    c->is_current = c->is_resuming = false;
     if (c->state != COLLECTION_GONE) c->state = COLLECTION_WAITING;
 }
 

@@ -85,6 +85,7 @@ struct collection {
     int64_t expired_ms; /* When a watch last reached its time limit. */
     bool has_progressed; /* This watch has delivered a change. */
     bool is_current;     /* The watch runs and has caught up. */
+    bool is_resuming;    /* The last watch had caught up, and nothing has failed since its end. */
     bool has_ended;      /* The server has ended the last watch in good order. */
     const char *loss; /* Why changes since complete_ms may be missing, until that gap is closed. */
     bool has_own_gap; /* Its gap is not the one of an outage. */

@@ -167,7 +167,9 @@ static void watching_end(struct recorder *r, struct collection *c)
         if (age_ms > c->cut_ms) c->cut_ms = 0;
         c->expired_ms = r->now_ms;
     }
+    bool was_current = c->is_current;
     collection_stop(c);
+    c->is_resuming = was_current;
 }
 
 /* The recording begins when its first lists are complete, so until then a later list may replace an earlier one. */
