@@ -98,7 +98,8 @@ def mention_of(path: str) -> str:
     if file.suffix == ".py":
         return rf"^\s*(from|import) (.*[ .])?{re.escape(file.stem)}\b|\b{re.escape(file.name)}"
     name = re.escape(path if file.name == "README.md" or not file.suffix else file.name)
-    return rf'{name}|{re.escape(str(file.parent))}"' if len(file.parts) > 3 else name
+    siblings = re.escape(f"{file.parent.name}/*{file.suffix}")
+    return rf'{name}|{re.escape(str(file.parent))}"|["/]{siblings}"' if len(file.parts) > 3 else name
 
 
 def users_of(path: str) -> Iterator[set[str]]:

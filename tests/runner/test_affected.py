@@ -204,6 +204,11 @@ class Choosing(unittest.TestCase):
         choice, _ = self.choose("tests/system/test_nat.py")
         self.assertRegex(next(affected.explanation(choice)), "--system runs tests/system/test_nat.py")
 
+    def test_a_file_of_cases_counts_for_the_test_that_reads_its_directory(self):
+        choice, chosen = self.choose("tests/unit/history/diagnosis/window/a-new-file.txt")
+        self.assertEqual(choice.unknown_files, [])
+        self.assertIn("unit/history/window", chosen)
+
     def test_an_unknown_file_counts_for_the_quick_suite(self):
         choice, chosen = self.choose(".gitattributes")
         self.assertEqual(choice.unknown_files, [".gitattributes"])
