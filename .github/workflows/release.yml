@@ -35,10 +35,6 @@ jobs:
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           scripts/release --with-sources --tag "$GITHUB_REF_NAME" --repository "$REPOSITORY" --registry "$REGISTRY"
-      - name: Install Debian 13's emulator, in which the simulation fits into memory
-        run: |
-          scripts/unpack-debian trixie build/qemu qemu-user
-          install build/qemu/usr/bin/qemu-aarch64 /usr/bin/qemu-aarch64-static
       - name: Test the files
         run: echo 0 >/sys/fs/cgroup/cgroup.procs && scripts/test system/release
       - uses: actions/upload-artifact@v7
